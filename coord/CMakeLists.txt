@@ -55,6 +55,14 @@ add_library(stagger_coord STATIC
     upgrade_wait.c
     verdict.c
     view.c
+    vitals.c
+    vitals_answer.c
+    vitals_course.c
+    vitals_evidence.c
+    vitals_judge.c
+    vitals_run.c
+    vitals_signing.c
+    vitals_stage.c
     wake.c
     work.c
 )

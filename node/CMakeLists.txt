@@ -39,6 +39,7 @@ add_library(stagger_node STATIC
     agent/rehearsal.c
     agent/request.c
     agent/restart.c
+    agent/restart_outcome.c
     agent/role.c
     agent/rollcall.c
     agent/runtime.c
@@ -56,6 +57,7 @@ add_library(stagger_node STATIC
     agent/wait_step.c
     agent/warnings.c
     agent/web.c
+    alarm/excuses.c
     backup/backup.c
     backup/backup_run.c
     backup/config_copy.c
@@ -351,41 +353,37 @@ add_library(stagger_node STATIC
     group/list.c
     group/report.c
     group/watch.c
-    guard/absence.c
     guard/boot_bar.c
     guard/budget.c
     guard/cause.c
-    guard/execution.c
+    guard/estimate.c
     guard/guard.c
-    guard/health.c
     guard/key.c
     guard/key_blind.c
     guard/key_check.c
     guard/key_note.c
+    guard/key_process.c
     guard/key_reading.c
     guard/key_record.c
     guard/key_scan.c
     guard/key_start.c
     guard/last_words.c
     guard/life.c
-    guard/loaded.c
     guard/maintenance.c
+    guard/migration.c
     guard/needed_upgrade.c
     guard/new_chain.c
-    guard/progress.c
+    guard/planned_halt.c
     guard/remote_signer.c
     guard/signing.c
     guard/signing_copy.c
     guard/signing_errors.c
-    guard/silence.c
     guard/start.c
     guard/stopped.c
     guard/trial.c
     guard/trial_file.c
     guard/running.c
-    guard/unseen.c
     guard/version_name.c
-    guard/witness.c
     home/binary_check.c
     home/config_edit.c
     home/cosmovisor.c
@@ -507,6 +505,7 @@ add_library(stagger_node STATIC
     setup/unit.c
     setup/unit_links.c
     state/damage.c
+    state/loaded.c
     state/log.c
     state/look.c
     state/pace.c
@@ -516,11 +515,9 @@ add_library(stagger_node STATIC
     state/record.c
     state/role.c
     state/self.c
-    state/sight.c
     status/account.c
     status/advice.c
     status/alarm.c
-    status/alarm_evidence.c
     status/alarm_file.c
     status/alarm_misses.c
     status/blocker.c
@@ -534,6 +531,7 @@ add_library(stagger_node STATIC
     status/concern_follower.c
     status/concern_group.c
     status/concern_halt.c
+    status/concern_keep.c
     status/concern_key.c
     status/concern_list.c
     status/concern_memory.c
@@ -544,7 +542,6 @@ add_library(stagger_node STATIC
     status/concern_outage.c
     status/concern_outlook.c
     status/concern_proposal.c
-    status/concern_standing.c
     status/concern_stopped.c
     status/concern_upgrade.c
     status/concern_validator.c
@@ -553,8 +550,8 @@ add_library(stagger_node STATIC
     status/follower.c
     status/jail.c
     status/planned.c
+    status/signatures.c
     status/status.c
-    status/symptoms.c
     status/verdict.c
     history/download.c
     history/saved.c
@@ -599,6 +596,14 @@ add_library(stagger_node STATIC
     upgrade/steps.c
     upgrade/supervised.c
     upgrade/versions.c
+    vitals/commits.c
+    vitals/driver.c
+    vitals/facts.c
+    vitals/file.c
+    vitals/questions.c
+    vitals/sources.c
+    vitals/witness.c
+    vitals/writer.c
     upgrade/attempt.c
     upgrade/attempt_genesis.c
     upgrade/services.c

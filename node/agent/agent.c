@@ -11,6 +11,7 @@
 #include "node/agent/host.h"
 #include "node/agent/backups.h"
 #include "node/agent/internal.h"
+#include "node/alarm/excuses.h"
 #include "node/state/damage.h"
 #include "node/state/permit.h"
 #include "node/agent/peers.h"
@@ -32,6 +33,7 @@
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 #include "node/rpc/spare.h"
+#include "node/vitals/writer.h"
 
 /* --- creation --- */
 
@@ -118,8 +120,7 @@ static bool has_new_key(const struct agent *agent)
         !agent_is_ready(agent) || agent_in_set(agent))
         return false;
     const struct view *view = agent_view(agent);
-    const struct feed_own *own = feed_own(agent->feed);
-    uint32_t shown = own->answers && own->ours ? view_find(view, own->address) : VALIDATOR_NONE;
+    uint32_t shown = agent->vitals.run.answers ? view_find(view, vitals_get_answer(&agent->vitals)->address) : VALIDATOR_NONE;
     return shown != VALIDATOR_NONE && shown != agent->core.self &&
            view_in_set(view, shown, height_after(view_head(view), 1)) &&
            agent->node.step == STEP_NONE;
@@ -179,8 +180,8 @@ static void judge_facts(struct agent *agent)
     arming_poll(agent);
     settle_requests(agent);
     agent_rollcall_poll(agent);
+    excuses_poll(agent);
     alarm_poll(agent);
-    status_track_node_downtime(agent);
     agent_decide(agent);
     agent_take_held_requests(agent);
     agent_page_poll(agent);
@@ -196,6 +197,18 @@ static void judge_facts(struct agent *agent)
         agent_say(agent, LEVEL_UNUSUAL, "%s", fault.text);
 }
 
+/* Returns whether no one has asked for an exit of the node. A trial and an upgrade judge the exits
+ * of their versions themselves. */
+static bool is_node_left_alone(const struct agent *agent)
+{
+    const struct coord_memory *memory = agent_find_turn_memory(agent);
+    bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
+    bool is_in_work = (memory && !coord_between_turns(memory->state)) ||
+                      owner_is_restarting(&agent->owner) || agent->node.restart.is_for_setting;
+    bool is_judged = guard_has_previous_version(agent) || agent_node_or_chain_is_upgrading(agent);
+    return is_kept_up && !is_in_work && !is_judged && !guard_signs_elsewhere(agent);
+}
+
 static void on_beat(void *owner)
 {
     struct agent *agent = owner;
@@ -207,13 +220,8 @@ static void on_beat(void *owner)
     }
     agent_sync_beat(agent);
     (void)agent_prove_blocks(agent); /* before the guard's verdicts */
-    sight_poll_version(agent, agent->rpc && status_node_answers(agent));
+    writer_poll(agent, is_node_left_alone(agent));
     guard_poll(agent);
-    /* The guard judges nothing in KIRA's halt, but the diagnosis needs the heights and the log. */
-    if (agent->instance.suspended)
-        guard_poll_progress(agent);
-    if (agent->instance.suspended && agent->runtime)
-        guard_find_failure_cause(agent);
     agent_look_poll(agent);
     if (look_is_pending(&agent->look))
         wake_set(agent->instance.beat, LOOK_POLL_MS);
@@ -325,6 +333,7 @@ static bool open_all(struct agent *agent, struct fault *fault)
         return false;
     damage_check_records(agent);
     agent_load_record(agent);
+    writer_open(agent);
     recorder_open(agent);
     agent_notifications_start(agent);
     agent_host_start(agent);

@@ -55,7 +55,7 @@ static void find_place(const struct agent *agent, struct arming_facts *facts)
                                                   view_validator(view, agent->core.self));
     }
     if (!is_member)
-        facts->place = agent_get_own_node(agent)->address[0];
+        facts->place = vitals_get_answer(&agent->vitals)->address[0];
 }
 
 static bool is_held_by_operator(const struct agent *agent)
@@ -114,7 +114,7 @@ static struct stop_facts gather_obstacles(const struct agent *agent)
 {
     struct stop_facts facts = weigh_latest_commit(agent);
     facts.has[STOP_KEY_IN_DOUBT] = guard_awaits_key_release(agent) || guard_suspects_spare(agent);
-    facts.has[STOP_MIGRATES] = agent->alarm.is_migrating;
+    facts.has[STOP_MIGRATES] = guard_is_node_migrating(agent);
     facts.has[STOP_IN_HALT] = agent->follow.halted || agent->node.awaits_upgrade;
     facts.has[STOP_IN_MAINTENANCE] = agent_is_in_maintenance(agent);
     facts.has[STOP_NO_START_COMMAND] = *runtime_get_start_obstacle(agent->runtime) != '\0';

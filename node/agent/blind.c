@@ -4,6 +4,7 @@
  * node's status. Once blocks can be read, it restarts as after a crash. */
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
+#include "node/vitals/witness.h"
 
 #define BLIND_MS 15000 /* how long the core waits for blocks before it runs blind */
 #define POLL_MS 3000
@@ -23,7 +24,6 @@ static void start_core_without_blocks(struct agent *agent)
         return;
     agent_say(agent, LEVEL_UNUSUAL, "%s: a turn in progress is finished, and no other starts",
               agent->follow.read_ms ? "still reading blocks" : "no blocks can be read");
-    agent->queries.node_since = HEIGHT_NONE;
     agent_core_begin(agent, view_enrol(agent->follow.blind, agent->self.validator));
 }
 
@@ -66,13 +66,11 @@ void agent_blind_tell_node(struct agent *agent)
     if (!agent->follow.blind || look_is_pending(&agent->look))
         return;
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
-    if (!agent_judge_upgrade(agent, &event.node))
-        guard_judge_trial(agent, &event.node);
     agent_event(agent, &event);
     /* Without a pause, turns are drawn from blocks, which this node might show only after its
      * turn. */
     bool is_down = !event.node.reachable &&
-                   (guard_is_crashing(agent) || guard_is_node_down(agent, DOWN_PROVEN));
+                   (vitals_is_crashing(&agent->vitals) || guard_is_node_proven_down(agent));
     if (is_down && agent->core.memory.state == COORD_WAITING &&
         settings_watches_only(agent->settings) && !agent_is_follower(agent))
         agent_event(agent, &(struct coord_event){.kind = EVENT_PERMIT});
@@ -82,6 +80,7 @@ static void on_endpoints_compared(void *owner)
 {
     struct agent *agent = owner;
     agent->follow.blind_ticket = 0;
+    witness_take_others(agent);
     agent_blind_tell_node(agent);
 }
 
@@ -94,7 +93,7 @@ void agent_blind_poll(struct agent *agent)
     if (!agent->journal || (agent->turn.started && !agent->follow.blind) ||
         agent->instance.suspended)
         return;
-    bool has_no_source = rpc_endpoint_count(agent->rpc) == 1 && guard_is_crashing(agent);
+    bool has_no_source = rpc_endpoint_count(agent->rpc) == 1 && vitals_is_crashing(&agent->vitals);
     if (!agent->follow.blind && (now_ms - agent->follow.unheard_ms >= BLIND_MS || has_no_source) &&
         !waits)
         start_core_without_blocks(agent);

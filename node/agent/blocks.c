@@ -16,6 +16,7 @@
 #include "node/status/alarm.h"
 #include "node/status/draw_wait.h"
 #include "node/feed/past.h"
+#include "node/vitals/writer.h"
 
 #define CLOCK_MAX_MS 300000  /* what our clock and the chain's may differ by */
 #define CLOCK_JITTER_MS 5000 /* by which two blocks can show a different offset of one clock */
@@ -101,7 +102,6 @@ static void on_progress(void *owner, const struct feed_progress *progress)
  * each that a node shows while it catches up. But a wrong clock stays wrong by the same time. */
 void agent_compare_clocks(struct agent *agent, struct height height)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
     int64_t now_ms = zclock_mono(), seen_ms = agent->follow.block_seen_ms;
     int64_t off_ms = instant_since(agent_now(), view_pulse(agent_view(agent), height)->time);
     agent->follow.block_seen_ms = now_ms;
@@ -111,8 +111,8 @@ void agent_compare_clocks(struct agent *agent, struct height height)
         off_ms = off_ms > now_ms - seen_ms ? off_ms - (now_ms - seen_ms) : 0;
     bool is_off = imaxabs(off_ms) > CLOCK_MAX_MS, was_off = agent->follow.clock_off_ms != 0;
     bool is_steady = imaxabs(off_ms - agent->follow.clock_odd_ms) <= CLOCK_JITTER_MS;
-    bool is_old = off_ms > 0 && ((own->answers && own->catching_up) ||
-                                 guard_chain_height(agent) > height.n + CLOCK_LAG_BLOCKS);
+    bool is_old = off_ms > 0 && ((agent->vitals.run.answers && agent->vitals.run.answer.is_catching_up) ||
+                                 vitals_find_head(&agent->vitals) > height.n + CLOCK_LAG_BLOCKS);
     agent->follow.clock_odd_ms = is_off ? off_ms : 0;
     if (is_off && (is_old || !is_steady))
         return;
@@ -139,8 +139,7 @@ void agent_offer_permit(struct agent *agent)
  * providers then, and none needs an immediate reaction. */
 static bool can_await_node_calmly(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
-    return !own->answers && zclock_mono() - own->seen_ms >= LOADING_MS &&
+    return !agent->vitals.run.answers && zclock_mono() - agent->vitals.unanswered_ms >= LOADING_MS &&
            agent->node.early_blocks == 0 && agent_tolerated_downtime_ms(agent) >= JAIL_FAR_MS;
 }
 
@@ -200,22 +199,23 @@ void agent_pace_feed(struct agent *agent)
 static void on_block(void *owner, const struct feed *feed, struct height height)
 {
     struct agent *agent = owner;
-    const struct feed_own *own = feed_own(feed);
     agent->follow.signatures_from = feed_find_signatures_from(feed);
     guard_take_header(agent, height, feed_get_app_version(feed));
     if (height.n < agent->follow.signatures_from.n)
         return;
     agent->callbacks.block(agent);
     recorder_count_blocks(agent);
-    alarm_take_block(agent, feed_view(feed),
+    alarm_count_misses(agent, feed_view(feed));
+    writer_take_block(agent, feed_view(feed),
                      agent->follow.ready && feed_is_level(feed) &&
-                         !(own->answers && own->catching_up));
+                         !(agent->vitals.run.answers && agent->vitals.run.answer.is_catching_up));
     guard_count_block(agent, feed_view(feed), height);
     if (!agent->turn.started || agent->follow.blind || !feed_is_level(feed))
         return;
     agent->node.facts.height = height.n;
     agent_runtime_block(agent);
     agent_compare_clocks(agent, height);
+    writer_refresh_facts(agent);
     agent_peers_tell(agent);
     if (height.n >= coord_deadline(&agent->core, agent_view(agent)).block.n)
         agent_show_head(agent);
@@ -264,6 +264,7 @@ bool agent_prove_blocks(struct agent *agent)
 static void on_own_changed(void *owner, const struct feed *feed)
 {
     (void)feed;
+    writer_refresh_facts(owner);
     agent_tell_node(owner);
 }
 
@@ -393,6 +394,7 @@ static void on_ready(struct agent *agent)
         if (agent_is_in_maintenance(agent) && !settings_watches_only(agent->settings))
             agent_tell_node(agent);
     }
+    writer_refresh_facts(agent);
     agent_peers_allow(agent);
     agent_peers_announce(agent);
     agent_ask_plan(agent);

@@ -10,7 +10,6 @@
 #include "node/state/pace.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/upgrade.h"
-#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 
 #define PLAN_MS 30000
@@ -157,45 +156,19 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
            a->might_be_repaired == b->might_be_repaired;
 }
 
-/* The validator cannot return by then. */
-bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node)
-{
-    if (node->reachable || !agent_node_is_upgrading(agent))
-        return false;
-    *node = (struct coord_node){.known = true, .is_upgrading = true};
-    return true;
-}
-
 /* Reports the exit of a version on trial to a driver that does not see it. A step or anyone who
  * works on the node by hand can stop it too, so only a node that has answered since its latest
  * start counts. */
-static void look_closed(struct agent *agent)
+static void report_inferred_exit(struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
-    bool *has_answered = &agent->node.answered;
-    if (agent->node.step != STEP_NONE) {
-        *has_answered = false;
-    } else if (!*has_answered && own->answers && own->seen_ms > agent->queries.node_started_ms &&
-               !guard_shows_exit(agent)) {
-        *has_answered = true;
-        guard_note_answering_process(agent);
-    } else if (*has_answered && agent->feed && guard_shows_exit(agent)) {
-        *has_answered = false;
-        if (agent->core.memory.trial && !coord_in_maintenance(&agent->core.memory))
-            runtime_closed(agent->runtime, own->why);
-    }
-}
-
-/* Returns whether a version on trial is silent, and nothing suggests that it has exited: its
- * process is still seen, or only a timeout or a proxy's limit is in the way. */
-static bool is_only_slow_on_trial(const struct agent *agent)
-{
-    const struct feed_own *own = agent_get_own_node(agent);
-    bool is_slow = rpc_failure_is_timeout(own->failure) || own->failure == RPC_FAILURE_LIMITED;
-    return agent->runtime && runtime_traits(agent->runtime)->runs_commands &&
-           runtime_health(agent->runtime) != RUNTIME_DOWN && agent->core.memory.trial &&
-           !coord_in_maintenance(&agent->core.memory) && agent->node.answered && !own->answers &&
-           (is_slow || agent->guard.silence.pid > 0);
+    const struct vitals_run *run = &agent->vitals.run;
+    const struct coord_memory *memory = &agent->core.memory;
+    bool is_unreported =
+        run->stage == VITALS_EXITED && !run->is_exit_counted && run->answered_ms != 0;
+    bool is_on_trial = memory->trial && !coord_in_maintenance(memory);
+    if (is_unreported && is_on_trial && agent->node.step == STEP_NONE &&
+        !agent->vitals.process.sees_runs)
+        runtime_closed(agent->runtime, run->why_silent);
 }
 
 /* Returns whether the core has to hear again that the node is down. After a maintenance in which the validator has stayed in the set,
@@ -210,15 +183,8 @@ void agent_tell_node(struct agent *agent)
 {
     if (!agent->turn.started || agent->follow.blind || look_is_pending(&agent->look))
         return;
-    look_closed(agent); /* first, as the core might start the node, which would hide its exit */
+    report_inferred_exit(agent); /* first, as the core might start the node, which would hide its exit */
     struct coord_event event = {.kind = EVENT_NODE, .node = agent_derive_node_state(agent)};
-    if (!agent_judge_upgrade(agent, &event.node))
-        agent_judge_trial(agent, &event.node);
-    /* The core starts a node that it cannot reach, and waits for one that is catching up. */
-    if (is_only_slow_on_trial(agent))
-        event.node.reachable = event.node.catching_up = event.node.key_matches = true;
-    else if (event.node.reachable && agent->core.memory.trial && guard_shows_exit(agent))
-        event.node.reachable = false;
     if (same_node(&agent->core.node, &event.node) && !has_core_missed_down_node(&agent->core))
         return;
     agent->queries.node_asked_ms = 0;
@@ -242,9 +208,6 @@ void agent_ask_node(struct agent *agent)
 void agent_node_restarted(struct agent *agent)
 {
     *agent->node.trouble = '\0'; /* not every driver tells that it is up */
-    agent->queries.node_since = HEIGHT_NONE;
-    agent->queries.node_started_ms = zclock_mono();
-    agent->node.answered = false;
     agent_ask_node(agent);
 }
 
@@ -352,13 +315,15 @@ void agent_ask_plan(struct agent *agent)
 }
 
 /* From here, and not from within the driver that has told it: what the core decides on may be the driver's next step. */
-static void tell_falls(struct agent *agent)
+static void tell_exits(struct agent *agent)
 {
-    uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
-    if (agent->node.falls >= falls || (!guard_is_at_upgrade(agent) && !guard_explain_exit(agent)))
+    if (agent->node.untold_exits == 0 || (!guard_is_at_upgrade(agent) && !guard_explain_exit(agent)))
         return;
     bool is_excused = agent->guard.cause.signer.has_caused_exit;
-    for (; agent->node.falls < falls; agent->node.falls++)
+    uint32_t exits = agent->node.untold_exits;
+    agent->node.untold_exits = 0;
+    guard_note_exit(agent);
+    for (; exits > 0; exits--)
         if (!guard_is_at_upgrade(agent) && !(is_excused && agent->node.step != STEP_NONE))
             agent_event(agent, &(struct coord_event){.kind = EVENT_RUNTIME,
                                                      .runtime = {STEP_NONE, is_excused}});
@@ -388,7 +353,7 @@ static bool is_restart_waiting_for_start(const struct agent *agent)
 {
     return agent->core.memory.errand == ERRAND_REBOOT &&
            agent->core.memory.state == COORD_SYNCING && agent_turn_cannot_start(agent) &&
-           !agent_get_own_node(agent)->answers;
+           !agent->vitals.run.answers;
 }
 
 void agent_chain_beat(struct agent *agent)
@@ -402,9 +367,8 @@ void agent_chain_beat(struct agent *agent)
                    is_due(agent) || is_outdated_by_block(agent, agent->queries.plan_asked_ms);
     if (!agent->turn.started)
         return;
-    look_closed(agent);
-    tell_falls(agent);
-    absence_poll(agent);
+    report_inferred_exit(agent);
+    tell_exits(agent);
     if (!agent_is_follower(agent))
         self_beat(agent, now_ms);
     /* A node that stands shows nothing new while the others go on. On a full disk the core's step

@@ -17,10 +17,8 @@
  * halt for an upgrade does not count. */
 static bool is_signer_in_halt(const struct agent *agent)
 {
-    bool has_stopped = concern_find_recent(agent, MESSAGE_HALTED) == PROBLEM_CHAIN_STOPPED;
-    enum verdict_chain chain = guard_judge_chain(agent);
     return !agent_is_follower(agent) && !agent->follow.halted &&
-           (chain == VERDICT_CHAIN_HALTED || (chain != VERDICT_CHAIN_MOVES && has_stopped));
+           vitals_does_halt_stand(&agent->vitals);
 }
 
 const char *const check_variables[] = {"COSMOVISOR_CUSTOM_PREUPGRADE",

@@ -37,13 +37,13 @@ static void carry_out_urgent_request(struct agent *agent)
 
 static bool can_read_own_node(const struct agent *agent)
 {
-    return agent->feed && agent_is_ready(agent) && feed_own(agent->feed)->answers;
+    return agent->feed && agent_is_ready(agent) && agent->vitals.run.answers;
 }
 
 static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
 {
-    return can_read_own_node(agent) && (feed_own(agent->feed)->seen_ms < since_ms ||
-                                        feed_head(agent->feed).n > view_head(agent_view(agent)).n);
+    return can_read_own_node(agent) && (agent->vitals.run.answered_ms < since_ms ||
+                                        agent_has_unread_blocks(agent));
 }
 
 /* Returns whether the binary of KIRA's next upgrade is in this state. */

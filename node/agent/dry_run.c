@@ -332,7 +332,7 @@ static void add_versions(const struct dry_run *run, json_t *answer)
         next = *runtime_previous(runtime) ? runtime_previous(runtime) : "the previous version";
     json_set(answer, "old_version", json_some(old));
     json_set(answer, "new_version", json_some(next));
-    json_set(answer, "reported_version", json_some(sight_get_version(run->agent)));
+    json_set(answer, "reported_version", json_some(vitals_get_version(&run->agent->vitals)));
 }
 
 static json_t *build_answer(const struct agent *agent, const struct agent_request *request)

@@ -34,13 +34,12 @@ void agent_forget_files(struct agent *agent)
  * agent remembers. */
 static bool node_contradicts_identity(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
     const struct chain_facts *facts = agent_facts(agent);
     if (!agent->self.known)
         return false;
-    if (own->ours)
-        return feed_ended(agent->feed) == FEED_FORK || own->conflict ||
-               !agent_is_own_validator(agent, own->address);
+    if (agent->feed && vitals_has_any_answer(&agent->vitals))
+        return feed_ended(agent->feed) == FEED_FORK || agent->vitals.facts.feed.has_conflict ||
+               !agent_is_own_validator(agent, vitals_get_answer(&agent->vitals)->address);
     return facts->status_at.known && facts->status_at.endpoint == 0 &&
            (strcmp(facts->status.chain_id, agent->self.chain_id) != 0 ||
             !agent_is_own_validator(agent, facts->status.address));

@@ -7,7 +7,7 @@
  *     send.c       sends the core's transactions
  *     runtime.c    what the node's driver reports
  *     owner.c      the node's steps, the one place that calls owner_decide()
- *     chain.c      periodic queries of the chain; node_state.c derives the node's state from them
+ *     chain.c      periodic queries of the chain; node_state.c gives the core the node's state
  *
  * Others have a header of their own: desk.h (operators), peers.h (gossip), host.h (reboots of
  * this host), page.h, role.h (validator or not). */
@@ -56,8 +56,7 @@ void agent_blind_end(struct agent *agent);
 /* Starts the core on an empty view if it has had no blocks for BLIND_MS. While it runs like that,
  * queries the node's and the validator's state for it every POLL_MS. Call it each second. */
 void agent_blind_poll(struct agent *agent);
-/* Passes the node's state, as the comparison of endpoints shows it, to a core that runs without
- * blocks. */
+/* Passes the node's state to a core that runs without blocks. */
 void agent_blind_tell_node(struct agent *agent);
 
 /* Stops turns and the reading of blocks until the agent is replaced, because an upgrade takes over
@@ -136,11 +135,9 @@ void agent_begin_held_stop(struct agent *agent);
 
 void agent_ask_self(struct agent *agent);
 void agent_ask_node(struct agent *agent);
-/* Passes the node's state from the feed to the core, if it has changed. */
+/* Passes the node's state to the core, if it has changed. */
 void agent_tell_node(struct agent *agent);
 void agent_node_restarted(struct agent *agent);
-/* Returns true if the node does not answer because of an upgrade, and then says so in `node`. */
-bool agent_judge_upgrade(const struct agent *agent, struct coord_node *node);
 void agent_ask_plan(struct agent *agent);
 /* Returns whether the chain's plan has come so lately that other agents might not have read it. */
 bool agent_is_plan_new(const struct agent *agent);
@@ -154,13 +151,9 @@ void agent_chain_beat(struct agent *agent); /* each second */
 
 /* --- node_state.c --- */
 
-/* Returns the node's state for the core, from its latest RPC status: reachable, catching up, right
- * key, lag and new blocks. It also updates queries.node_since, the height from which new blocks
- * count. */
+/* Returns the node's state for the core, with the verdict on a version on trial. It is `halted` if
+ * a restart costs no signature now, because the chain or the node has stopped. */
 struct coord_node agent_derive_node_state(struct agent *agent);
-/* Adds to `node` the verdict on a newly installed version (guard_judge_trial()). Sets node->halted
- * if a restart costs no signature now, because the chain or the node has stopped. */
-void agent_judge_trial(struct agent *agent, struct coord_node *node);
 
 /* Returns whether a turn's stop has lost its reason since it was decided: the node signs, and its
  * validator is in the set. The turn is given back then. */
@@ -189,6 +182,8 @@ void agent_notifications_end_pages(struct agent *agent);
 MUST_CHECK bool agent_rollcall_start(struct agent *agent, struct fault *fault);
 /* Runs the roll call while no block comes, and stops it otherwise. Call it each second. */
 void agent_rollcall_poll(struct agent *agent);
+/* Passes the validator's own vote in the roll call to the vitals. */
+void agent_report_votes(struct agent *agent);
 void agent_rollcall_write_metrics(const struct agent *agent, struct metrics *metrics);
 
 /* --- web.c, page.c, metrics.c: HTTP; they do nothing without a listener --- */

@@ -82,7 +82,7 @@ void agent_release_key(struct agent *agent, bool is_forced)
     bool is_free = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     bool can_start = agent->runtime && runtime_traits(agent->runtime)->starts && is_free &&
                      !agent_upgrade_has_node(agent);
-    bool runs = agent->guard.progress.answers || guard_is_node_seen_running(agent);
+    bool runs = agent->vitals.run.answers || guard_is_node_seen_running(agent);
     if (is_key_held(agent))
         guard_release_key(agent);
     if (is_forced)

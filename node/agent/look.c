@@ -1,8 +1,10 @@
 /* Takes the fresh look after a stall, and then lets the core act on it (node/state/look.h). */
 #include "coord/source.h"
 #include "node/agent/internal.h"
+#include "node/alarm/excuses.h"
 #include "node/guard/evidence.h"
 #include "node/status/alarm.h"
+#include "node/vitals/writer.h"
 
 static void on_endpoints_compared(void *owner)
 {
@@ -20,19 +22,18 @@ static void ask_node_again(struct agent *agent)
         look->ticket = chain_compare(agent->chain, on_endpoints_compared, agent);
     if (agent->feed)
         feed_look(agent->feed);
-    alarm_ask_node(agent);
+    writer_ask_status(agent);
     if (agent->turn.started && !agent->instance.suspended && !agent->follow.blind)
         agent_ask_plan(agent);
     if (agent->instance.suspended)
-        sight_request_stored(agent);
+        writer_ask_stored_height(agent);
     else
-        sight_request(agent);
+        writer_ask_heights(agent);
 }
 
 static bool has_node_shown_its_head(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
-    return own->answers && own->seen_ms >= agent->look.asked_ms;
+    return agent->vitals.run.answers && agent->vitals.run.answered_ms >= agent->look.asked_ms;
 }
 
 /* A node that has stood still too first shows the block that it was working on. */
@@ -41,27 +42,26 @@ static bool has_node_shown_new_block(const struct agent *agent)
     if (!agent->follow.ready || !has_node_shown_its_head(agent) ||
         stall_has_come_since(agent->follow.block_seen_ms))
         return false;
-    return agent_may_idle(agent) ||
-           source_is_block_recent(agent->alarm.latest.time, agent_now(), agent_pace_ms(agent));
+    return agent_may_idle(agent) || source_is_block_recent(agent->vitals.course.head.time,
+                                                           agent_now(), agent_pace_ms(agent));
 }
 
 /* Returns whether the sources have said all that they can about a node without a new block. A
  * version on trial gets the whole timeout for that block: its node might have stood still too. */
 static bool is_stillness_confirmed(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    if (agent->look.ticket != 0 || progress->others_ticket != 0 || progress->peers_ticket != 0)
+    if (agent->look.ticket != 0 || writer_awaits_others(agent))
         return false;
     if (!agent->follow.ready)
         return true;
-    if (!chain_comparison(agent->chain)->witnesses[0].answered)
-        return !agent_get_own_node(agent)->answers;
+    if (!agent->vitals.run.answers)
+        return true;
     return has_node_shown_its_head(agent) && !life_is_changing(&agent->owner.life);
 }
 
 static bool has_unread_blocks(const struct agent *agent)
 {
-    return agent->follow.ready && feed_head(agent->feed).n > view_head(feed_view(agent->feed)).n;
+    return agent->follow.ready && agent_has_unread_blocks(agent);
 }
 
 /* Returns whether a block that was read after the latest stall shows that the version on trial has
@@ -80,18 +80,20 @@ static bool is_trial_seen_to_fail(const struct agent *agent)
 /* Returns whether each question has its answer or has failed, and all known blocks are read. */
 static bool is_look_complete(const struct agent *agent)
 {
-    bool is_sight_due = agent->sight.ticket != 0 && agent->sight.answered_ms < agent->look.asked_ms;
-    if (is_sight_due || agent->alarm.sight.ticket != 0 || has_unread_blocks(agent) ||
+    bool are_heights_due =
+        writer_awaits_heights(agent) && agent->vitals.run.paired_ms < agent->look.asked_ms;
+    if (are_heights_due || writer_awaits_node(agent) || has_unread_blocks(agent) ||
         agent->queries.plan_ticket != 0)
         return false;
     return has_node_shown_new_block(agent) || is_stillness_confirmed(agent);
 }
 
-/* Ends the look, and gives the core what it has not heard. The alarm comes first, since the node's
- * state depends on its answer. */
+/* Ends the look, and gives the core what it has not heard. The excuses come first, since the
+ * node's state depends on them. */
 static void end_look(struct agent *agent)
 {
     agent->look = (struct look){.done_ms = zclock_mono(), .ticket = agent->look.ticket};
+    excuses_poll(agent);
     alarm_poll(agent);
     if (agent_is_ready(agent))
         agent_show_head(agent);

@@ -12,7 +12,6 @@
 
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/agent/page.h"
 #include "node/base/disk.h"
 #include "node/base/field.h"
@@ -177,7 +176,9 @@ static void write_block_counters(struct metrics *metrics, const struct alarm_mis
 /* Writes the version that the node has reported last, or else the installed one. */
 static void write_node_version(struct metrics *metrics, const struct agent *agent)
 {
-    const char *version = *agent->sight.version ? agent->sight.version : agent->owner.life.version;
+    const char *version = *vitals_get_application(&agent->vitals)->version
+                              ? vitals_get_application(&agent->vitals)->version
+                              : agent->owner.life.version;
     metrics_begin_family(metrics, "stagger_node", METRIC_INFO, "The node's version.");
     if (*version)
         metrics_write_sample(metrics, "version", version, 1);
@@ -186,12 +187,13 @@ static void write_node_version(struct metrics *metrics, const struct agent *agen
 /* Writes whether the node's RPC answers and, if the node is on this chain, its height. */
 static void write_node_metrics(struct metrics *metrics, const struct agent *agent)
 {
-    const struct feed_own *own = feed_own(agent->feed);
-    int64_t peers = witness_count_peers(agent);
-    metrics_write_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.", own->answers);
-    if (own->ours)
+    int64_t peers = vitals_count_peers(&agent->vitals);
+    metrics_write_gauge(metrics, "stagger_node_up", "1: this node's RPC answers.",
+                        agent->vitals.run.answers);
+    if (vitals_has_any_answer(&agent->vitals))
         metrics_write_gauge(metrics, "stagger_node_height",
-                            "The latest block that this node shows.", (int64_t)own->latest.n);
+                            "The latest block that this node shows.",
+                            (int64_t)vitals_get_height(&agent->vitals));
     if (peers >= 0)
         metrics_write_gauge(metrics, "stagger_node_peers", "Peers of this node.", peers);
 }

@@ -50,7 +50,6 @@ void agent_notifications_poll(struct agent *agent)
     if (!agent->messages || !message_queue_explain_failure(agent->messages, log->notify_trouble,
                                                            sizeof log->notify_trouble))
         log->notify_trouble[0] = '\0';
-    concerns_poll_loaded(agent);
     struct concerns *all = concerns_collect_for_alerts(agent);
     if (agent->follow.stage != AGENT_CONNECTING &&
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))

@@ -66,7 +66,7 @@ static void keep_wish_to_stop(struct agent *agent, bool is_wished)
 static bool is_covered(const struct agent *agent, enum owner_routine routine)
 {
     const struct owner_sight sight = {
-        .runs = agent->guard.progress.answers,
+        .runs = agent->vitals.run.answers,
         .is_in_maintenance = agent_is_in_maintenance(agent),
         .ends_with_boot = *agent->turn.until_boot != '\0',
         .is_return_queued =
@@ -84,13 +84,13 @@ static bool ends_with_boot(const struct agent *agent, const struct agent_request
  * a spare signs. */
 static bool is_spare_unchecked(const struct agent *agent)
 {
-    if (!agent->guard.key.is_local || agent_is_follower(agent) || status_node_answers(agent))
+    if (!agent->guard.key.is_local || agent_is_follower(agent) || agent->vitals.run.answers)
         return false;
     if (guard_will_node_check_key(agent))
         return false;
     const struct key_sight sight = guard_get_key_sight(agent);
     return !sight.has_sources || !(sight.has_answer || sight.is_unasked || sight.is_answer_due) ||
-           guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
+           vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED;
 }
 
 /* What the operator should know of a command that is obeyed; NULL: nothing. */
@@ -559,7 +559,7 @@ static bool pauses_alone(const struct agent *agent, const struct agent_request *
            coord_between_turns(agent->core.memory.state) &&
            (agent_rehearse(agent, COMMAND_FORCE) != REASON_NONE ||
             (!settings_watches_only(agent->settings) &&
-             guard_judge_chain(agent) != VERDICT_CHAIN_MOVES));
+             vitals_judge_chain(&agent->vitals) != VERDICT_CHAIN_MOVES));
 }
 
 /* Begins that maintenance as on a halted chain, which needs no turn. */

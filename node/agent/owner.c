@@ -17,6 +17,7 @@
 #include "node/status/planned.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/target.h"
+#include "node/vitals/writer.h"
 
 #define LAST_SIGNATURE_MS 1000
 #define KILL_AGAIN_MS 5000 /* if a kill has had no effect */
@@ -90,7 +91,7 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     node->facts.attempt = attempts + 1;
     node->held = step == STEP_STOP && is_last_signature_due(agent);
     if (step == STEP_STOP) {
-        node->falls = runtime_falls(agent->runtime);
+        node->untold_exits = 0;
         group_begin_stop(agent, false);
     }
     if (step == STEP_STOP && attempts == 0)
@@ -217,7 +218,7 @@ static bool is_kill_due(struct agent *agent)
         return false;
     }
     struct stop_facts facts = stop_gate_weigh_validator(agent);
-    facts.has[STOP_MIGRATES] = agent->alarm.is_migrating;
+    facts.has[STOP_MIGRATES] = guard_is_node_migrating(agent);
     return runtime_traits(agent->runtime)->starts &&
            stop_decide((struct stop_wish){.cause = STOP_FOR_KEY}, &facts).answer == STOP_GO &&
            (*killed_ms == 0 || zclock_mono() - *killed_ms >= KILL_AGAIN_MS);
@@ -337,6 +338,7 @@ void agent_decide_now(void *owner)
         runtime_supervise(agent->runtime);
     else if (action.verb == OWNER_LEAVE_ALONE)
         runtime_rest(agent->runtime);
+    writer_follow_driver(agent);
     (void)boot_bar_update(agent);
 }
 
@@ -376,6 +378,7 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     node->percent = -1;
     node->lapsed_ms = 0;
     node->facts.is_switch = node->facts.is_restart = false;
+    writer_take_step(agent, step, ok, node->step_ms);
     guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);

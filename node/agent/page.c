@@ -52,15 +52,15 @@ static json_t *make_estimate_json(const struct status_estimate *estimate)
  * up. `down` means that its driver sees it down too. */
 static json_t *make_node_json(const struct agent *agent)
 {
-    const struct feed_own *own = agent->feed ? agent_get_own_node(agent) : NULL;
+    const struct vitals_run *own = agent->feed ? &agent->vitals.run : NULL;
     const struct runtime *runtime = agent->runtime;
-    bool is_down = guard_is_node_down(agent, DOWN_LIKELY);
+    bool is_down = vitals_is_node_down(&agent->vitals);
     return json_pack("{s:b, s:o*, s:o*, s:o*, s:o*, s:o*}", "down", is_down, "reports",
-                     make_text_or_null(sight_get_version(agent)), "version",
+                     make_text_or_null(vitals_get_version(&agent->vitals)), "version",
                      runtime ? make_text_or_null(runtime_installed(runtime)) : NULL, "work",
                      agent->node.step != STEP_NONE ? make_text_or_null(agent->node.text) : NULL,
                      "answers", own ? json_boolean(own->answers) : NULL, "behind",
-                     own ? json_boolean(own->ours && own->catching_up) : NULL);
+                     own ? json_boolean(own->answer.is_catching_up) : NULL);
 }
 
 /* Returns the page's "mine" object: this validator's status, position in the queue, signatures and
@@ -351,8 +351,8 @@ static void save_day_history(struct agent *agent)
 
 const char *agent_page_get_version(const struct agent *agent)
 {
-    if (agent->page && *sight_get_version(agent))
-        return sight_get_version(agent);
+    if (agent->page && *vitals_get_version(&agent->vitals))
+        return vitals_get_version(&agent->vitals);
     return agent->runtime ? runtime_version(agent->runtime) : "";
 }
 

@@ -246,8 +246,7 @@ static void head_put(const struct agent *agent, struct record *record)
 {
     if (!agent->feed)
         return;
-    const struct feed_own *own = feed_own(agent->feed);
-    struct height head = own->answers && own->ours ? own->latest : view_head(agent_view(agent));
+    struct height head = agent->vitals.run.answers ? height_at(vitals_get_height(&agent->vitals)) : view_head(agent_view(agent));
     if (head.n > 0 && feed_hash_at(agent->feed, head, record->head_hash))
         record->head = head;
 }

@@ -9,7 +9,6 @@
 #include "node/base/json_value.h"
 #include "node/driver/compose_risk.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/home/binary_check.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
@@ -128,8 +127,8 @@ static void check_binary(struct agent *agent, const char *target, bool is_full)
 /* No node is stopped that its driver does not see. */
 bool precheck_would_stop_working_node(const struct agent *agent)
 {
-    return health_judge_node(agent).state == HEALTH_WORKS &&
-           runtime_health(agent->runtime) != RUNTIME_DOWN;
+    return guard_judge_health(agent).state == HEALTH_WORKS &&
+           agent->vitals.process.state != VITALS_PROCESS_DOWN;
 }
 
 static const char *choose_finding(const struct start_findings *findings, bool has_binary)
@@ -147,9 +146,9 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
 /* An agent that has just started has seen no block yet, which shows no halt. */
 static bool can_request_wait(const struct agent *agent, const struct agent_request *request)
 {
-    const enum verdict_chain chain = guard_judge_chain(agent);
+    const enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
     bool has_no_blocks = chain == VERDICT_CHAIN_HALTED ||
-                         (chain == VERDICT_CHAIN_UNKNOWN && guard_is_node_stalled(agent));
+                         (chain == VERDICT_CHAIN_UNKNOWN && vitals_is_node_stalled(&agent->vitals));
     return is_request_checked(agent, request) && !has_no_blocks &&
            !agent_node_or_chain_is_upgrading(agent);
 }
@@ -250,9 +249,8 @@ json_t *precheck_find_doubt(const struct agent *agent, const struct agent_reques
 {
     if (!is_request_checked(agent, request))
         return NULL;
-    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
     struct finding worst = check_home(agent, false);
-    check_node_rpc_port(&worst, agent->settings, own->answered ? own->status.rpc_port : 0);
+    check_node_rpc_port(&worst, agent->settings, agent->vitals.run.answer.rpc_port);
     return worst.result == RESULT_WARNING ? json_text(worst.text) : NULL;
 }
 

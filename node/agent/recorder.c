@@ -267,8 +267,8 @@ static bool is_version_due(const struct agent *agent)
     const struct recorder *recorder = agent->recorder;
     const struct node_record *node = &recorder->node;
     bool is_all_known =
-        *node->digest.sha256 &&
-        (!status_node_answers(agent) || strcmp(node->reported, sight_get_version(agent)) == 0);
+        *node->digest.sha256 && (!agent->vitals.run.answers ||
+                                 strcmp(node->reported, vitals_get_version(&agent->vitals)) == 0);
     return !is_all_known || agent->node.step != STEP_NONE ||
            !is_recent(recorder->version_ms, VERSION_MS);
 }
@@ -280,7 +280,7 @@ void recorder_beat(struct agent *agent)
     if (!recorder)
         return;
     if (agent_is_following(agent) && !agent->follow.blind &&
-        (status_node_answers(agent) || agent->follow.halted))
+        (agent->vitals.run.answers || agent->follow.halted))
         recorder->blocks.watched_ms = agent_now().ms;
     (void)write_unwritten_events(agent, &unused);
     if (agent_is_ready(agent)) /* an idle chain brings no block */

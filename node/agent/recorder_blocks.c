@@ -136,10 +136,10 @@ static void on_gap_commit(void *owner, const struct rpc_answer *answer)
 void recorder_read_gap(struct agent *agent)
 {
     struct block_gap *gap = &agent->recorder->blocks.gap;
-    const struct feed_own *own = agent_get_own_node(agent);
     if (gap->failures >= GAP_FAILURES_MAX)
         recorder_give_up_gap(agent);
-    if (is_gap_open(gap) && gap->ticket == 0 && own->answers && own->latest.n > gap->next)
+    if (is_gap_open(gap) && gap->ticket == 0 && agent->vitals.run.answers &&
+        vitals_get_height(&agent->vitals) > gap->next)
         gap->ticket = rpc_call(agent->rpc, "commit", params_height((int64_t)gap->next), 0,
                                on_gap_commit, agent);
 }

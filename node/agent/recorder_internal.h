@@ -50,10 +50,7 @@ struct block_count {
 };
 
 struct node_record {
-    int64_t down_ms;    /* since when the node is down; 0: it is not */
-    int64_t silent_ms;  /* since when it has not answered; 0: it does */
-    int64_t seen_ms;    /* zclock_mono() after which an answer shows that it is up again */
-    int64_t silence_ms; /* how long its latest silence has lasted */
+    int64_t down_ms; /* since when the node is down; 0: it is not */
     /* Until when the previous agent knew it to be down; 0: this one has seen that itself. */
     int64_t unwatched_ms;
     /* The time at which a previous agent began a stop whose end it has not seen;

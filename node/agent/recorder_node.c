@@ -5,11 +5,9 @@
 #include "node/base/disk.h"
 #include "node/home/cosmovisor.h"
 #include "node/home/places.h"
-#include "node/status/concern_memory.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
-#define SILENT_MS 10000      /* a shorter silence outside any work is only a slow answer */
 #define FIRST_ANSWER_MS 5000 /* a node that answers a new agent later was not up before it */
 #define EVIDENCE_MS 30000    /* for which a new agent looks for the end of a downtime */
 #define IMAGE_ID_PREFIX "sha256:"
@@ -20,7 +18,7 @@
 static bool find_binary(const struct agent *agent, char path[COSMOVISOR_PATH_MAX])
 {
     struct cosmovisor tree;
-    int pid = agent->concerns ? agent->concerns->loaded.process.pid : 0;
+    int pid = agent->guard.loaded.process.pid;
     if (cosmovisor_find(&tree, agent->settings, NULL) && cosmovisor_binary(&tree, NULL, path, NULL))
         return true;
     text_fit(path, COSMOVISOR_PATH_MAX, "/proc/%d/exe", pid);
@@ -52,8 +50,8 @@ void recorder_look_at_version(struct agent *agent)
     if (strcmp(name, node->name) != 0 || stamp != node->digest.stamp)
         node->reported[0] = '\0';
     text_fit(node->name, sizeof node->name, "%s", name);
-    if (node->down_ms == 0 && status_node_answers(agent) && *sight_get_version(agent))
-        text_fit(node->reported, sizeof node->reported, "%s", sight_get_version(agent));
+    if (node->down_ms == 0 && agent->vitals.run.answers && *vitals_get_version(&agent->vitals))
+        text_fit(node->reported, sizeof node->reported, "%s", vitals_get_version(&agent->vitals));
 }
 
 json_t *recorder_build_version_json(const struct recorder *recorder)
@@ -75,7 +73,7 @@ static json_t *build_node_event_json(const struct agent *agent, const char *chan
     const char *name = agent->runtime ? runtime_installed(agent->runtime) : "";
     const json_t *work = recorder_find_costly_work(agent->recorder);
     return json_pack("{s:s, s:s, s:o, s:O*}", "change", change, "why", why, "node_version",
-                     json_some(*name ? name : sight_get_version(agent)), "work",
+                     json_some(*name ? name : vitals_get_version(&agent->vitals)), "work",
                      json_object_get(work, "work"));
 }
 
@@ -100,21 +98,20 @@ static void note_node_up(struct agent *agent, int64_t up_ms)
     json_set(fields, "down_ms", json_integer(up_ms > node->down_ms ? up_ms - node->down_ms : 0));
     if (work)
         add_downtime_until(node, work, up_ms);
-    node->down_ms = node->unwatched_ms = node->answered_ms = node->silent_ms = 0;
+    node->down_ms = node->unwatched_ms = node->answered_ms = 0;
     recorder_write_event(agent, "node", fields);
 }
 
-void recorder_note_node_down(struct agent *agent, const char *why, const char *quote)
+static void note_node_down(struct agent *agent, const char *why, const char *quote, int64_t for_ms)
 {
     struct node_record *node = &agent->recorder->node;
     if (node->answered_ms != 0)
         note_node_up(agent, node->answered_ms);
-    node->seen_ms = zclock_mono();
     node->unwatched_ms = 0;
     node->process.pid = 0;
     if (node->down_ms != 0)
         return;
-    node->down_ms = node->silent_ms != 0 ? node->silent_ms : agent_now().ms;
+    node->down_ms = agent_now().ms - for_ms;
     if (node->unwatched_stop_ms != 0)
         node->down_ms = node->unwatched_stop_ms;
     node->unwatched_stop_ms = node->stop_ms = 0;
@@ -122,6 +119,21 @@ void recorder_note_node_down(struct agent *agent, const char *why, const char *q
     if (*quote)
         json_set(fields, "quote", recorder_build_quote_json(quote));
     recorder_write_event(agent, "node", fields);
+}
+
+/* Returns for how long the node has given no answer, or 0. */
+static int64_t measure_silence_ms(const struct vitals *vitals)
+{
+    int64_t since_ms = vitals->unanswered_ms;
+    if (vitals->run.answers || since_ms == 0)
+        return 0;
+    return zclock_mono() -
+           (vitals->run.answered_ms > since_ms ? vitals->run.answered_ms : since_ms);
+}
+
+void recorder_note_node_down(struct agent *agent, const char *why, const char *quote)
+{
+    note_node_down(agent, why, quote, measure_silence_ms(&agent->vitals));
 }
 
 void recorder_take_exit(struct agent *agent, const char *text)
@@ -138,15 +150,6 @@ void recorder_take_exit(struct agent *agent, const char *text)
     recorder_save(agent);
 }
 
-/* Returns whether the node has answered since it was last known to be down. */
-static bool has_node_answered_again(const struct agent *agent)
-{
-    int64_t seen_ms = agent->recorder->node.seen_ms;
-    return status_node_answers(agent) &&
-           (seen_ms == 0 || agent_get_own_node(agent)->seen_ms > seen_ms ||
-            agent->sight.answered_ms > seen_ms);
-}
-
 void recorder_follow_node(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
@@ -154,29 +157,25 @@ void recorder_follow_node(struct agent *agent)
     /* A node that has never answered has not stopped, and a new agent has yet to ask it. */
     bool is_known = agent->recorder->blocks.height > 0 &&
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
-    if (agent->node.step == STEP_RESTORE && !runtime_is_starting(agent->runtime))
-        node->seen_ms = zclock_mono(); /* it is the failed version that still answers */
+    const struct vitals *vitals = &agent->vitals;
+    /* Until a rollback starts the node, it is the failed version that still answers. */
+    bool is_up = vitals->run.answers &&
+                 (agent->node.step != STEP_RESTORE || runtime_is_starting(agent->runtime));
     if (node->answered_ms == 0 && now_ms - node->opened_ms > FIRST_ANSWER_MS)
         node->unwatched_ms = 0;
-    if (node->down_ms != 0 && node->answered_ms == 0 && has_node_answered_again(agent)) {
+    if (node->down_ms != 0 && node->answered_ms == 0 && is_up) {
         if (node->unwatched_ms != 0)
             node->answered_ms = now_ms; /* recorder_find_unseen_starts() finds out since when */
         else
             note_node_up(agent, now_ms);
     }
-    if (status_node_answers(agent))
+    if (agent->vitals.run.answers)
         node->unwatched_stop_ms = 0;
-    if (status_node_answers(agent) && node->silent_ms != 0)
-        node->silence_ms = now_ms - node->silent_ms;
-    if (status_node_answers(agent) || !is_known)
-        node->silent_ms = 0;
-    else if (node->silent_ms == 0)
-        node->silent_ms = now_ms;
-    if (node->silent_ms == 0 || node->down_ms != 0)
+    if (vitals->run.answers || vitals->unanswered_ms == 0 || !is_known || node->down_ms != 0)
         return;
     if (agent->node.step == STEP_STOP || agent_is_in_maintenance(agent))
         recorder_note_node_down(agent, "work", "");
-    else if (now_ms - node->silent_ms >= SILENT_MS)
+    else if (measure_silence_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_BROKEN_LIMIT))
         recorder_note_node_down(agent, "no-answer", "");
 }
 
@@ -185,8 +184,8 @@ void recorder_follow_node(struct agent *agent)
 /* Returns the node's process if that is known and still runs, or NULL. */
 static const struct identity *find_process(const struct agent *agent)
 {
-    const struct identity *process = agent->concerns ? &agent->concerns->loaded.process : NULL;
-    int OPENED handle = process && process->pid > 0 ? identity_open(process) : -1;
+    const struct identity *process = &agent->guard.loaded.process;
+    int OPENED handle = process->pid > 0 ? identity_open(process) : -1;
     return handle >= 0 ? process : NULL;
 }
 
@@ -213,7 +212,7 @@ static void end_unwatched_downtime(struct agent *agent)
     bool is_reading = recorder_is_reading_gap(recorder);
     if (process && agent_is_ready(agent) && !is_reading)
         note_node_up(agent, find_last_down_ms(recorder, process));
-    else if (!status_node_answers(agent) || !place_home(agent->settings) ||
+    else if (!agent->vitals.run.answers || !place_home(agent->settings) ||
              (!is_reading && agent_now().ms - answered_ms >= EVIDENCE_MS))
         note_node_up(agent, answered_ms);
 }
@@ -223,18 +222,16 @@ static void follow_process(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
     const struct identity *known = &node->process;
-    const struct identity *process = agent->concerns ? &agent->concerns->loaded.process : known;
+    const struct identity *process = &agent->guard.loaded.process;
     bool is_known = process->pid == known->pid && process->start == known->start &&
                     strcmp(process->boot, known->boot) == 0;
     if (is_known || !find_process(agent))
         return;
     if (known->pid != 0) {
-        node->silent_ms = agent_now().ms - node->silence_ms;
-        recorder_note_node_down(agent, "unseen", "");
+        note_node_down(agent, "unseen", "", agent->vitals.silence_ms);
         note_node_up(agent, agent_now().ms);
     }
     node->process = *process;
-    node->silence_ms = 0;
     agent->recorder->has_changed = true;
 }
 
@@ -242,6 +239,6 @@ void recorder_find_unseen_starts(struct agent *agent)
 {
     if (agent->recorder->node.answered_ms != 0)
         end_unwatched_downtime(agent);
-    if (agent->recorder->node.down_ms == 0 && status_node_answers(agent))
+    if (agent->recorder->node.down_ms == 0 && agent->vitals.run.answers)
         follow_process(agent);
 }

@@ -9,16 +9,12 @@
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
-#include "node/guard/last_words.h"
-#include "node/guard/unseen.h"
 #include "node/state/permit.h"
-#include "node/status/alarm.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
 #define RETURN_MS 60000    /* after its start, the node has so long to give evidence */
 #define RETRY_STEP_MS 5000 /* by which the pause after a failed start grows, up to limits.retry */
-#define RESTARTED "the node was restarted"
 
 /* --- the request --- */
 
@@ -48,8 +44,9 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
     if (is_typed_with_now(agent, request) || owner_is_restarting(&agent->owner))
         return true;
     bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
-    bool is_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
-    bool is_silent = agent->alarm.is_silent && !unseen_is_node_signing(agent);
+    bool is_down = agent->vitals.process.state == VITALS_PROCESS_DOWN;
+    bool is_silent =
+        vitals_is_node_silent(&agent->vitals) && !vitals_is_signing_unseen(&agent->vitals);
     bool is_useless = is_silent || is_down || agent->guard.signing.needs_restart;
     bool is_down_at_height = is_down && agent->node.awaits_upgrade && !agent->node.halted &&
                              !agent_upgrade_has_node(agent) && !agent_is_in_maintenance(agent);
@@ -96,7 +93,7 @@ json_t *restart_list_costs(const struct agent *agent)
         json_array_append_new(costs, json_string(WARNING_CHAIN_HALTS));
     if (group.code)
         json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
-    if (agent->alarm.is_migrating || agent->alarm.might_migrate_unseen)
+    if (guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent))
         json_array_append_new(
             costs, json_string("the node might be busy, and a migration of its data "
                                "would have to begin again, or might leave them damaged"));
@@ -168,9 +165,9 @@ int64_t restart_check_stop(struct agent *agent)
     if (look_is_pending(&agent->look))
         return LOOK_POLL_MS;
     bool has_new_evidence =
-        alarm_measure_evidence_ms(agent) < HALTED_MS && agent_get_own_node(agent)->answers;
+        vitals_measure_evidence_ms(&agent->vitals) < HALTED_MS && agent->vitals.run.answers;
     if (agent->look.done_ms <= agent->node.step_ms ||
-        (!has_new_evidence && !unseen_is_node_signing(agent)))
+        (!has_new_evidence && !vitals_is_signing_unseen(&agent->vitals)))
         return 0;
     agent_say(agent, LEVEL_UNUSUAL, "the node works again, so it is not stopped without a turn");
     if (restart_get_typed_request(agent))
@@ -180,7 +177,7 @@ int64_t restart_check_stop(struct agent *agent)
 
 void restart_note_start(struct agent *agent)
 {
-    agent->node.restart.height = agent->alarm.latest.height;
+    agent->node.restart.height = agent->vitals.course.head.height;
     guard_forget_failure_cause(agent);
 }
 
@@ -201,7 +198,6 @@ void restart_note_step_end(struct agent *agent, bool ok, uint32_t failed_starts,
         upgrade_note_restart_stop(agent);
     if (agent->owner.owes_start && !(has_start_failed && failed_starts == 0))
         return;
-    agent->queries.node_started_ms = zclock_mono();
     upgrade_note_restart(agent);
     if (!agent->desk)
         return;
@@ -217,7 +213,6 @@ void restart_add_sight(struct agent *agent, struct owner_sight *sight)
     struct node_restart *restart = &agent->node.restart;
     if (!owner_repeats_start(&agent->owner))
         return;
-    const struct feed_own *own = agent_get_own_node(agent);
     int64_t now_ms = zclock_mono(), retry_ms = settings_ms(agent->settings, SETTING_LIMITS_RETRY);
     int64_t pause_ms = (int64_t)agent->owner.failed_starts * RETRY_STEP_MS;
     bool is_up = runtime_sees_node(agent->runtime);
@@ -225,91 +220,10 @@ void restart_add_sight(struct agent *agent, struct owner_sight *sight)
         restart->up_ms = 0;
     else if (restart->up_ms == 0)
         restart->up_ms = now_ms;
-    sight->is_back = (own->answers && own->seen_ms > restart->failed_ms) ||
-                     (is_up && now_ms - restart->up_ms >= RETURN_MS);
+    sight->is_back =
+        (agent->vitals.run.answers && agent->vitals.run.answered_ms > restart->failed_ms) ||
+        (is_up && now_ms - restart->up_ms >= RETURN_MS);
     sight->is_retry_due =
         !is_up && !runtime_traits(agent->runtime)->is_parent &&
         now_ms - restart->failed_ms >= (pause_ms < retry_ms ? pause_ms : retry_ms);
-}
-
-/* Returns the failure of a restart after which the node has had its time in vain, or NULL. A node
- * that migrates or catches up is waited for. A halt or being out of the set has no deadline, and
- * does not explain a node that does not answer. */
-static json_t *judge_overdue_node(const struct agent *agent, int64_t since_ms, const char *done)
-{
-    const struct guard_progress *progress = &agent->guard.progress;
-    enum alarm_answer answer = agent->alarm.answer_for_restart;
-    bool is_working =
-        agent->alarm.is_migrating || (progress->catches_up && guard_is_node_rising(agent));
-    bool is_gone = !progress->answers && (answer == ALARM_HALT || answer == ALARM_OUT_OF_SET);
-    if (zclock_mono() - since_ms < RETURN_MS || is_working || (answer != ALARM_RINGS && !is_gone))
-        return NULL;
-    const char *lack = agent_is_follower(agent) ? "nothing shows that it is in sync"
-                                                : "nothing shows that the validator signs";
-    return json_refusal(COMMAND_FAILED, "node", "%s, but %s: `stagger status` shows more", done,
-                        progress->answers ? lack : "it does not answer yet");
-}
-
-/* On a halted chain the node's height does not change, and it can answer before its start has
- * ended. */
-static bool has_node_answered_since(const struct agent *agent, int64_t since_ms)
-{
-    const struct guard_progress *progress = &agent->guard.progress;
-    return progress->answers &&
-           (progress->height_ms >= since_ms || agent_get_own_node(agent)->seen_ms >= since_ms);
-}
-
-static bool awaits_no_block(const struct agent_alarm *alarm)
-{
-    return alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
-           alarm->answer == ALARM_UPGRADE_STEP;
-}
-
-json_t *restart_judge_outcome(const struct agent *agent)
-{
-    const struct agent_alarm *alarm = &agent->alarm;
-    int64_t started_ms = agent->queries.node_started_ms;
-    const char *text = NULL;
-    if (owner_is_restarting(&agent->owner))
-        return NULL;
-    if (*agent->node.restart.failure)
-        return json_refusal(
-            COMMAND_FAILED, "step", "%s%s", agent->node.restart.failure,
-            owner_repeats_start(&agent->owner) ? "; the start is repeated until it succeeds" : "");
-    if (guard_is_crashing(agent))
-        return json_refusal(COMMAND_FAILED, "node", "the node keeps exiting: %s",
-                            last_words_describe_exit(agent).text);
-    if (!has_node_answered_since(agent, started_ms))
-        return judge_overdue_node(agent, started_ms, RESTARTED);
-    /* A block has the signatures for the previous block, which can be from before the stop. */
-    if (alarm->evidence.height > agent->node.restart.height + 2 &&
-        alarm->evidence.made_ms > started_ms)
-        text = agent_is_follower(agent) ? "restarted, and in sync again"
-                                        : "restarted, and signing again";
-    else if (alarm->answer == ALARM_OUT_OF_SET)
-        text = "restarted; the validator is out of the set";
-    else if (awaits_no_block(alarm))
-        text = "restarted; no block has come since";
-    return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text)
-                : judge_overdue_node(agent, started_ms, RESTARTED);
-}
-
-bool restart_awaits_released_node(const struct agent *agent)
-{
-    const struct guard_key *key = &agent->guard.key;
-    const struct guard_progress *progress = &agent->guard.progress;
-    const struct agent_alarm *alarm = &agent->alarm;
-    bool has_signed = alarm->evidence.height > key->released_height + 2 &&
-                      alarm->evidence.made_ms > key->released_ms;
-    if (key->released_ms == 0 || (has_signed && !progress->catches_up))
-        return false;
-    return !progress->answers || progress->catches_up ||
-           (alarm->answer != ALARM_OUT_OF_SET && !awaits_no_block(alarm));
-}
-
-json_t *restart_judge_released_node(const struct agent *agent)
-{
-    int64_t released_ms = agent->guard.key.released_ms, started_ms = agent->queries.node_started_ms;
-    return judge_overdue_node(agent, started_ms > released_ms ? started_ms : released_ms,
-                              "the key was released");
 }

@@ -241,14 +241,14 @@ static void track_turn_start(struct agent *agent)
 void agent_role_poll(struct agent *agent)
 {
     struct agent_role *role = &agent->role;
-    const struct reply_status *status = role_get_node_status(agent);
+    const char *moniker = agent->vitals.run.answer.moniker;
     const uint8_t *address = role_get_node_address(agent);
     if (!agent_is_follower(agent) || agent->instance.suspended || agent->instance.restarts)
         return;
     track_turn_start(agent);
-    if (status && *status->moniker)
-        text_fit(agent->self.moniker, sizeof agent->self.moniker, "%s", status->moniker);
-    if (!address || !agent_is_ready(agent) || !status_node_answers(agent))
+    if (*moniker)
+        text_fit(agent->self.moniker, sizeof agent->self.moniker, "%s", moniker);
+    if (!address || !agent_is_ready(agent) || !agent->vitals.run.answers)
         return;
     if (can_act_for_key(agent, address)) {
         role->doubt = DOUBT_NONE;

@@ -7,16 +7,28 @@
 #include "node/agent/internal.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/upgrade/report.h"
+#include "node/upgrade/situation.h"
+#include "node/vitals/writer.h"
 
 #define LATE_BLOCKS 2 /* after so long without a block, the nodes are asked for their votes */
 #define LATE_MS 3000
+
+/* A node that is cut off from the chain votes for its own next block too, so that vote shows nothing
+ * unless the chain has halted. */
+void agent_report_votes(struct agent *agent)
+{
+    const json_t *call = rollcall_get(agent->rollcall);
+    writer_take_votes(agent, call,
+                      call && (situation_is_chain_halted(agent, HALT_LIKELY) ||
+                               vitals_is_halt_proven(&agent->vitals)));
+}
 
 /* Tells those who watch the status or the page at once. */
 static void on_rollcall_changed(void *owner)
 {
     struct agent *agent = owner;
+    agent_report_votes(agent);
     agent_changed(agent);
     agent_page_publish(agent);
 }
@@ -38,11 +50,11 @@ bool agent_rollcall_start(struct agent *agent, struct fault *fault)
 static bool is_chain_moving(const struct agent *agent)
 {
     int64_t quiet_ms = zclock_mono() - agent->follow.block_seen_ms;
-    if (!agent->guard.progress.answers) /* the feed then reads a few blocks at a time */
+    if (!agent->vitals.run.answers) /* the feed then reads a few blocks at a time */
         quiet_ms -= rpc_choose_head_age_ms(agent_pace_ms(agent));
     bool has_new_block = agent->follow.ready && agent->follow.block_seen_ms > 0 &&
                          (quiet_ms < LATE_MS || quiet_ms < LATE_BLOCKS * agent_pace_ms(agent));
-    return (has_new_block && !agent->follow.halted) || guard_is_left_behind(agent);
+    return (has_new_block && !agent->follow.halted) || vitals_is_left_behind(&agent->vitals);
 }
 
 /* Returns the block after which the agent knows the chain to have stopped, or 0. */
@@ -57,10 +69,11 @@ void agent_rollcall_poll(struct agent *agent)
 {
     rollcall_learn_names(agent->rollcall, agent_facts(agent));
     /* A node without peers misses all votes, so the validators would all look missing. */
-    bool is_cut_off = witness_measure_alone_ms(agent) > 0 && !guard_is_halt_proven(agent) &&
-                      !agent->follow.halted;
+    bool is_cut_off = vitals_measure_alone_ms(&agent->vitals) > 0 &&
+                      !vitals_is_halt_proven(&agent->vitals) && !agent->follow.halted;
     if (is_chain_moving(agent) || is_cut_off) {
         rollcall_stop(agent->rollcall);
+        agent_report_votes(agent);
         return;
     }
     struct rollcall_hints hints = {
@@ -73,8 +86,9 @@ void agent_rollcall_poll(struct agent *agent)
     memcpy(hints.chain_id, agent->self.chain_id, sizeof hints.chain_id);
     memcpy(hints.self, agent->self.validator, sizeof hints.self);
     rollcall_run(agent->rollcall, &hints);
+    agent_report_votes(agent);
     if (rollcall_get(agent->rollcall))
-        guard_ask_for_heights(agent);
+        writer_ask_others(agent);
 }
 
 /* Writes one sample for each missing validator, heaviest first. */

@@ -15,11 +15,20 @@
 #include "node/upgrade/steps.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/vitals/writer.h"
 
 #define SILENT_MS 5000 /* in which a node that has ended answers nobody any more */
 #define SILENT_LOOK_MS 20
 #define EXPLAIN_LOOK_MS 200
 #define BY_HAND_MS 8000 /* from a permit to the node's end, where its operator waits for it */
+
+/* Returns the feed's latest look at the node. For the vitals, a stop that its driver has reported
+ * has ended the run, so they cannot show that it was in vain. */
+static const struct feed_own *get_latest_look(const struct agent *agent)
+{
+    static const struct feed_own none = {.answers = false};
+    return agent->feed ? feed_own(agent->feed) : &none;
+}
 
 /* Ends the step, but only once the node's group has had the time to see a stop. */
 static void end_when_seen(struct agent *agent, bool ok, const char *text)
@@ -54,7 +63,7 @@ static const char *explain_vain_stop(const struct agent *agent, char text[RUNTIM
 static void look_silent(struct agent *agent)
 {
     char why[RUNTIME_TEXT_MAX];
-    const struct feed_own *own = agent_get_own_node(agent);
+    const struct feed_own *own = get_latest_look(agent);
     int64_t since_ms = zclock_mono() - agent->node.stopped_ms;
     bool speaks = own->answers, none = !runtime_traits(agent->runtime)->starts;
     if (look_is_pending(&agent->look)) {
@@ -101,7 +110,7 @@ static void on_ended(void *owner, enum coord_step_kind step, bool ok, const char
     /* No permit lapses for a follower, so its operator can take any time to stop it. */
     bool is_by_hand = agent_is_follower(agent) && !runtime_traits(agent->runtime)->starts;
     bool doubted = ok && step == STEP_STOP && !agent_upgrade_has_node(agent) && !commands &&
-                   !is_by_hand && agent_get_own_node(agent)->answers;
+                   !is_by_hand && get_latest_look(agent)->answers;
     const struct runtime_exit exit = runtime_take_exit(agent->runtime);
     agent->guard.last_words.is_of_step = !ok && (exit.has_words || step == STEP_START);
     if (agent->guard.last_words.is_of_step)
@@ -135,8 +144,8 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
     struct runtime_exit exit =
         expected ? (struct runtime_exit){.has_words = false} : runtime_take_exit(agent->runtime);
     struct guard_last_words *last = &agent->guard.last_words;
-    bool has_fallen = runtime_falls(agent->runtime) > last->falls;
-    last->falls = runtime_falls(agent->runtime);
+    bool has_fallen = writer_take_report(agent, health);
+    agent->node.untold_exits += has_fallen;
     last->is_down &= !up;
     if (up || !expected)
         text_fit(agent->node.trouble, sizeof agent->node.trouble, "%s",
@@ -153,8 +162,6 @@ static void on_changed(void *owner, enum runtime_health health, const char *text
         last_words_set_failure(agent, text, NULL);
     agent_say(agent, expected ? LEVEL_DEBUG : (up ? LEVEL_INFO : LEVEL_UNUSUAL), "%s",
               runtime_describe_exit(text, &exit, true).text);
-    if (!expected)
-        agent->queries.node_since = HEIGHT_NONE; /* what it has shown was before */
     if (agent->feed && !expected)
         feed_look(agent->feed);
     if (!up && !expected) {
@@ -184,6 +191,7 @@ static int64_t on_stop(void *owner)
 /* The guard sets the node's check for a spare, which has to be there before a boot can start it. */
 static void note_start(void *owner)
 {
+    writer_take_start(owner);
     guard_note_start(owner);
     agent_report_unchecked_start(owner);
     boot_bar_lift(owner);

@@ -19,7 +19,7 @@ json_t *agent_refuse_choice(const struct agent *agent, enum signing_choice choic
         return json_refusal(COMMAND_REFUSED, "nothing",
                             "the node's signing state is not lower than the agent's copy: "
                             "there is nothing to choose");
-    if (choice == CHOICE_RESTORE && !agent->instance.suspended && status_node_answers(agent))
+    if (choice == CHOICE_RESTORE && !agent->instance.suspended && agent->vitals.run.answers)
         return json_refusal(
             COMMAND_REFUSED, "running",
             "the node is running, and reads its signing state only when it starts: stop it first");

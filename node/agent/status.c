@@ -18,7 +18,6 @@
 #include "node/rollcall/rollcall.h"
 #include "node/runtime/boot_bar_files.h"
 #include "node/runtime/services.h"
-#include "node/guard/witness.h"
 #include "node/status/alarm.h"
 #include "node/status/checklist.h"
 #include "node/status/concern.h"
@@ -241,7 +240,7 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
     bool is_unknown = guard_has_previous_version(agent) && guard_cannot_judge_image(agent);
     return json_pack(
         "{s:s, s:s, s:o, s:o, s:s, s:i, s:o?, s:o, s:b, s:b, s:o, s:o?, s:o, s:o?, s:o?, s:o?}",
-        "driver", runtime_name(runtime), "health", healths[runtime_health(runtime)], "installed",
+        "driver", runtime_name(runtime), "health", healths[agent->vitals.process.state], "installed",
         json_some(is_unknown ? "" : runtime_installed(runtime)), "target", json_some(target),
         "step", steps[agent->core.memory.step], "attempts", agent->core.memory.attempts, "percent",
         percent < 0 ? NULL : json_integer(percent), "text",
@@ -255,18 +254,22 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
 
 static json_t *node_json(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
+    const struct vitals *vitals = &agent->vitals;
     struct problem problem;
     bool down = status_explain_node_down(agent, true, &problem);
-    int64_t peers = witness_count_peers(agent);
+    int64_t peers = vitals_count_peers(vitals);
     if (!agent->feed && !down)
         return NULL;
-    return json_pack("{s:b, s:o?, s:b, s:b, s:o, s:o?, s:o?}", "answers", own->answers, "head",
-                     number_if(own->ours, own->latest.n), "catching_up",
-                     own->ours && own->catching_up, "conflict", own->ours && own->conflict, "text",
-                     json_some(own->why), "down",
-                     down ? json_text(problem_describe(problem).text) : NULL, "peers",
-                     number_if(peers >= 0, (uint64_t)peers));
+    return json_pack(
+        "{s:b, s:o?, s:b, s:b, s:o, s:o?, s:o?, s:I, s:s, s:s?, s:s?}", "answers",
+        vitals->run.answers, "head",
+        number_if(vitals_has_any_answer(vitals), vitals_get_height(vitals)), "catching_up",
+        vitals->run.answer.is_catching_up, "conflict", vitals->facts.feed.has_conflict, "text",
+        json_some(vitals->run.why_silent), "down",
+        down ? json_text(problem_describe(problem).text) : NULL, "peers",
+        number_if(peers >= 0, (uint64_t)peers), "run", (json_int_t)vitals->run.number, "stage",
+        vitals_name_stage(vitals->run.stage), "course", vitals_name_course(vitals->course.kind),
+        "course_shown_by", vitals_name_source(vitals->course.shown_by));
 }
 
 /* What the version on trial still has to show. */
@@ -284,7 +287,7 @@ static void write_missing_proof(const struct agent *agent, char *text, size_t si
         snprintf(text, size, "the trial waits until the agent follows the node's new chain");
     else if (evidence->period.ms == 0)
         snprintf(text, size, "its node has to follow a chain that makes blocks, for %s", left);
-    else if (left_ms <= 0 && guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
+    else if (left_ms <= 0 && vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_IDLES)
         snprintf(text, size, "the trial waits for the idle chain's next block");
     else if (left_ms > 0 && signs && settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
         snprintf(text, size, "its node has to stay in sync for %s more (%s)", left,

@@ -86,7 +86,8 @@ struct stop_wish stop_gate_classify_turn(const struct agent *agent)
 static bool would_stop_cost_signatures(const struct agent *agent)
 {
     const bool has_stopped = agent->core.node.halted || agent->node.halted ||
-                             agent->alarm.is_silent || owner_repeats_start(&agent->owner);
+                             vitals_is_node_silent(&agent->vitals) ||
+                             owner_repeats_start(&agent->owner);
     return !has_stopped && !agent_is_follower(agent) &&
            !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) && agent_is_ready(agent) &&
            view_live(agent_view(agent), agent->core.self) && agent_in_set(agent);
@@ -122,7 +123,7 @@ static json_t *find_migration(const struct agent *agent, const struct agent_requ
 {
     const bool only_restarts =
         request->question == ASK_REBOOT && !*request->target && !request->restore;
-    if (!only_restarts || !agent->alarm.is_migrating)
+    if (!only_restarts || !guard_is_node_migrating(agent))
         return nullptr;
     return json_refusal(COMMAND_REFUSED, "migrating",
                         "the new version has not opened its RPC, so it might be "
@@ -263,7 +264,7 @@ static json_t *find_maintenance(const struct agent *agent, const struct agent_re
     return json_refusal(
         COMMAND_REFUSED, coord_reason_code(REASON_BUSY),
         "the node is %s maintenance, and a restart would end that: `stagger unpause` ends it%s",
-        status_deny_stop(agent) || agent_get_own_node(agent)->answers ? "in" : "stopped for",
+        status_deny_stop(agent) || agent->vitals.run.answers ? "in" : "stopped for",
         can_end ? ", or pass --end-maintenance" : "");
 }
 

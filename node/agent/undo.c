@@ -251,7 +251,7 @@ static json_t *describe_jail(const struct agent *agent)
 static void list_data_losses(const struct agent *agent, const char *name, uint64_t height,
                              json_t *losses)
 {
-    uint64_t head = guard_chain_height(agent);
+    uint64_t head = vitals_find_head(&agent->vitals);
     json_array_append_new(
         losses, json_sprintf("the present data are lost to the node: %s replaces them", name));
     if (height > 0 && head >= height)
@@ -261,7 +261,7 @@ static void list_data_losses(const struct agent *agent, const char *name, uint64
     else
         json_array_append_new(losses, json_string("the node has to catch up from there"));
     json_array_append_new(losses, describe_jail(agent));
-    if (guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+    if (vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED)
         json_array_append_new(losses, json_string("the node's WAL is lost too, so the validator "
                                                   "cannot sign the rounds of this halt again"));
 }

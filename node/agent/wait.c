@@ -12,7 +12,6 @@
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
-#include "node/status/symptoms.h"
 #include "node/guard/guard.h"
 
 #define MOVED_MS 60000

@@ -7,7 +7,6 @@
 #include "node/base/packages.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/status/planned.h"
 
 #define STEP_TEXT_MAX (RUNTIME_TARGET_MAX + 20)
@@ -24,7 +23,7 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
 {
     const char *target = runtime_target(agent->runtime);
     if (step == STEP_STOP)
-        return runtime_health(agent->runtime) == RUNTIME_DOWN ? "" : "stopping the node";
+        return agent->vitals.process.state == VITALS_PROCESS_DOWN ? "" : "stopping the node";
     if (step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING)
         return guard_is_plain_restart(agent) ? STARTING : RESTORING;
     if (step == STEP_START)
@@ -36,7 +35,7 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
 /* Describes a node that has not been seen in sync since it was stopped. */
 static const char *describe_return(const struct agent *agent, bool is_driven)
 {
-    if (status_node_answers(agent))
+    if (agent->vitals.run.answers)
         return CATCHING_UP;
     return is_driven ? STARTING : "waiting for you to start the node";
 }
@@ -56,7 +55,7 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
     if (is_driven && step != STEP_NONE)
         return describe_driver_step(agent, step, text);
     if (waiter->awaits_restart)
-        return status_node_answers(agent) && !agent_is_follower(agent)
+        return agent->vitals.run.answers && !agent_is_follower(agent)
                    ? SIGNING
                    : describe_return(agent, is_driven);
     if (!agent->turn.started || agent->instance.suspended)
@@ -87,7 +86,7 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
 static bool is_about_absence(const struct agent *agent, const char *code)
 {
     if (strcmp(code, "still") == 0)
-        return !guard_is_halt_proven(agent);
+        return !vitals_is_halt_proven(&agent->vitals);
     if (strcmp(code, "agent") == 0)
         return !agent->follow.ready;
     return strcmp(code, "node") == 0 || strcmp(code, "self") == 0;
@@ -97,8 +96,8 @@ static bool is_about_absence(const struct agent *agent, const char *code)
  * a maintenance that was overdue. */
 static bool is_absence_ordinary(const struct agent *agent)
 {
-    int64_t started_ms = agent->queries.node_started_ms;
-    bool is_early = started_ms == 0 || started_ms < agent->alarm.turn.since_ms ||
+    int64_t started_ms = agent->vitals.run.began_ms;
+    bool is_early = started_ms == 0 || started_ms < agent->excuses.turn.since_ms ||
                     zclock_mono() - started_ms < RETURN_MS;
     return planned_is_on_time(agent) || (agent->core.memory.state == COORD_SYNCING && is_early);
 }

@@ -9,7 +9,6 @@
 #include "node/base/json_value.h"
 #include "node/binary/plan_info.h"
 #include "node/chain/proposals.h"
-#include "node/state/sight.h"
 #include "node/status/checklist.h"
 #include "node/status/concern.h"
 #include "node/upgrade/checklist.h"
@@ -52,12 +51,13 @@ static void add_plans_to_compare(const struct upgrade_report *upgrade, json_t *s
 /* Adds what the node runs, on which kind of processor, and how far it is. */
 static void add_running_version(const struct agent *agent, json_t *answer)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
     json_set(answer, "version", json_some(agent_page_get_version(agent)));
-    json_set(answer, "version_is_name", json_boolean(!*sight_get_version(agent)));
+    json_set(answer, "version_is_name", json_boolean(!*vitals_get_version(&agent->vitals)));
     json_set(answer, "platform", json_string(plan_info_get_platform()));
     json_set(answer, "sha256", json_some(recorder_get_sha256(agent)));
-    json_set(answer, "head", own->ours ? json_number(own->latest.n) : json_null());
+    json_set(answer, "head",
+             vitals_has_any_answer(&agent->vitals) ? json_number(vitals_get_height(&agent->vitals))
+                                                   : json_null());
 }
 
 /* Adds the keys upgrade, proposed and checklist. Once the plan is scheduled, the checklist decides

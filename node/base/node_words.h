@@ -11,27 +11,8 @@
 #ifndef STAGGER_NODE_BASE_NODE_WORDS_H
 #define STAGGER_NODE_BASE_NODE_WORDS_H
 
+#include "coord/failure.h"
 #include "node/base/node_line.h"
-
-#define NODE_QUOTE_MAX 320
-
-enum error_cause {
-    ERROR_UNKNOWN,
-    /* These blame the binary. */
-    ERROR_NO_HANDLER,
-    ERROR_OLDER_THAN_DATA, /* it lacks the handler of an upgrade that its data have passed */
-    ERROR_WRONG_STORES,
-    ERROR_CANNOT_LOAD,
-    ERROR_TOO_EARLY,
-    /* These are about the host. */
-    ERROR_HOST_LACKS, /* room, memory, descriptors, a right or a port */
-    ERROR_KILLED,     /* only a driver sees that */
-    ERROR_SETTING,    /* or a flag */
-    ERROR_SIGNER_AWAY,
-    /* These are about the data. */
-    ERROR_DATABASE,
-    ERROR_WRONG_HASH,
-};
 
 enum words_rank { WORDS_NONE, WORDS_CHATTER, WORDS_ERROR, WORDS_LAST, WORDS_CRASH };
 

@@ -14,23 +14,7 @@
  * stored text is safe to print (proto/base/shown.h). */
 void reason_follow(char *reason, size_t room, const char *raw);
 
-/* --- failures that no restart fixes, in the order of how much they explain --- */
-
-enum failure_kind {
-    FAILURE_NONE,
-    /* CometBFT has caught a panic: the node keeps answering, and takes no further block */
-    FAILURE_CONSENSUS,
-    FAILURE_NEEDS_UPGRADE, /* at the height or time of a plan */
-    FAILURE_WRONG_HASH,    /* its state differs from the chain's */
-    FAILURE_DISK_FULL,
-};
-
-struct failure_line {
-    enum failure_kind kind;
-    char text[NODE_QUOTE_MAX]; /* the line that says so, safe to print */
-    enum error_cause cause;
-    bool is_measured; /* the text is the agent's own finding, and no line of the node */
-};
+/* --- failures that no restart fixes (coord/failure.h) --- */
 
 /* Checks one line of a node's output for a failure that no restart fixes, such as a wrong app hash
  * or a full disk, and stores it in `found` if its kind ranks higher than the one there. Call it for

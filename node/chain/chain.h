@@ -272,6 +272,9 @@ struct chain_comparison {
 typedef void chain_compared(void *owner); /* chain_comparison() tells; may be NULL */
 uint64_t chain_compare(struct chain *chain, chain_compared *done, void *owner);
 
+/* Returns the id that the nodes have to name, or "" if any will do. */
+const char *chain_get_id(const struct chain *chain);
+
 /* The latest comparison; count 0 before the first. */
 const struct chain_comparison *chain_comparison(const struct chain *chain);
 

@@ -127,6 +127,11 @@ bool compare_usable(const struct chain *chain, uint32_t endpoint)
     return chain->compare_off || c->count == 0 || c->witnesses[endpoint].verdict == CHAIN_WELL;
 }
 
+const char *chain_get_id(const struct chain *chain)
+{
+    return chain->chain_id;
+}
+
 const struct chain_comparison *chain_comparison(const struct chain *chain)
 {
     return &chain->comparison;

@@ -4,7 +4,6 @@
 #include "node/base/stall.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
-#include "node/guard/unseen.h"
 
 #define LOOK_AGAIN_MS 20
 #define SLOT_AGAIN_MS 1000
@@ -31,9 +30,10 @@ static bool has_halted_for_upgrade(const struct agent *agent)
  * last alarm does, for a request that the operator has made since its last signature. */
 static bool is_validator_mute(const struct agent *agent)
 {
-    const struct agent_alarm *alarm = &agent->alarm;
-    bool is_asked = agent->group->wanted.ms == 0 || agent->turn.asked_ms > alarm->evidence.made_ms;
-    bool is_overdue = alarm->answer == ALARM_RINGS && is_asked && !unseen_is_node_signing(agent);
+    bool is_asked = agent->group->wanted.ms == 0 ||
+                    agent->turn.asked_ms > agent->vitals.signatures.evidence.made_ms;
+    bool is_overdue =
+        agent->excuses.has_rung && is_asked && !vitals_is_signing_unseen(&agent->vitals);
     if (agent->guard.signing.needs_restart || is_overdue)
         return true;
     /* The core judges at its own block. The view can be ahead, with the validator back in the
@@ -42,7 +42,8 @@ static bool is_validator_mute(const struct agent *agent)
     const struct coord *core = &agent->core;
     return agent_is_ready(agent) && view_pulse(view, core->head) &&
            view_in_set(view, core->self, height_after(core->head, 1)) &&
-           guard_judge_chain(agent) == VERDICT_CHAIN_MOVES && !coord_is_missed(core, view);
+           vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_MOVES &&
+           !coord_is_missed(core, view);
 }
 
 /* A request from before an upgrade's halt is no part of it: on all nodes at once, a pause would
@@ -73,7 +74,7 @@ static struct group_request describe_request(const struct agent *agent)
         .is_mute = signs_alone && is_validator_mute(agent),
         .is_for_halt = group->stop.overrules || is_asked_in_halt,
         .keeps_order = !group->stop.is_open,
-        .mute_since = {agent->alarm.evidence.made_ms},
+        .mute_since = {agent->vitals.signatures.evidence.made_ms},
         .is_held_back =
             agent->node.held_back_by > 0 && agent->node.held_back_by <= group->rule.terms.count,
         .held_back_by = agent->node.held_back_by - 1};

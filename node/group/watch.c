@@ -8,9 +8,10 @@
 #include "node/base/stall.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/rpc/kinds.h"
 #include "node/rpc/rpc.h"
+#include "node/vitals/writer.h"
 #include "proto/base/shown.h"
 #include "proto/base/stranger.h"
 #include "proto/base/text.h"
@@ -292,12 +293,12 @@ static void witness_chain(struct agent_group *group)
             continue;
         if (look->height.n > best)
             best = look->height.n;
-        if (guard_wants_peer_heights(group->agent) &&
+        if (writer_wants_peer_heights(group->agent) &&
             instant_since(group_now(), asked) >= PEER_HEIGHTS_MS)
             send_probe(group, i, PROBE_PEER_HEIGHTS);
     }
     if (best > 0)
-        witness_record_height(&group->agent->witnesses.members, best);
+        witness_take_height(group->agent, VITALS_MEMBERS, best);
 }
 
 /* Says once if the others would take this validator for a sentry while it has no voting power. */
@@ -337,7 +338,7 @@ static void on_tick(void *owner)
 {
     struct agent_group *group = owner;
     wake_set(group->tick, TICK_MS);
-    group_see_chain(&group->rule, height_at(guard_chain_height_without_group(group->agent)),
+    group_see_chain(&group->rule, height_at(vitals_find_head_without_group(&group->agent->vitals)),
                     group_now());
     witness_chain(group);
     report_own_link(group);

@@ -228,7 +228,7 @@ bool boot_bar_is_unheeded(const struct agent *agent)
 bool boot_bar_can_pause_wait(const struct agent *agent, bool has_stop)
 {
     return (has_stop || is_stop_implied(agent)) && guard_is_node_seen_running(agent) &&
-           !agent->node.halted && guard_judge_chain(agent) != VERDICT_CHAIN_HALTED;
+           !agent->node.halted && vitals_judge_chain(&agent->vitals) != VERDICT_CHAIN_HALTED;
 }
 
 bool boot_bar_forbids_pause(const struct agent *agent, bool has_stop)

@@ -2,7 +2,6 @@
 #include "node/feed/turns.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/state/pace.h"
 
 #define SILENT_MS 20000 /* for so long a validator that works can miss every block */
@@ -53,13 +52,13 @@ static struct signatures count_signatures(const struct agent *agent)
 /* Returns whether the node signs, is only in sync, or is stuck, or that this is unknown. */
 static enum backup_health classify_node_health(const struct agent *agent, struct signatures count)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool follows = progress->answers && !progress->catches_up;
-    bool is_stuck = guard_is_node_stuck(agent);
+    bool follows = agent->vitals.run.answers && !agent->vitals.run.answer.is_catching_up;
+    bool is_stuck = vitals_is_node_stuck(&agent->vitals);
     bool is_mute = follows && count.latest_misses * agent_pace_ms(agent) >= SILENT_MS;
-    if (agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE || agent->node.halted)
+    if (vitals_get_failure_kind(&agent->vitals) == FAILURE_NEEDS_UPGRADE || agent->node.halted)
         return BACKUP_UNKNOWN; /* it has stopped where it should */
-    if (is_stuck || guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE)
+    if (is_stuck || vitals_is_crashing(&agent->vitals) ||
+        vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE)
         return BACKUP_STUCK;
     if (!follows)
         return BACKUP_UNKNOWN;
@@ -124,7 +123,7 @@ void guard_begin_budget(struct agent *agent)
     record->counted_at = agent_now();
     record->block_ms = pace_measure_mean_ms(agent);
     record->counts_from =
-        agent_is_ready(agent) && agent->guard.progress.answers && record->health != BACKUP_STUCK
+        agent_is_ready(agent) && agent->vitals.run.answers && record->health != BACKUP_STUCK
             ? (struct instant){0}
             : agent_now();
     record->rests_since.ms = 0;
@@ -196,9 +195,8 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     if (!life_is_changing(&agent->owner.life) || height.n <= record->counted.n || !pulse)
         return;
     char sign = turns_sign(view, view_find(view, agent->self.validator), height);
-    const struct feed_own *own = agent_get_own_node(agent);
-    bool is_new =
-        agent->follow.ready && feed_is_level(agent->feed) && !(own->answers && own->catching_up);
+    bool is_new = agent->follow.ready && feed_is_level(agent->feed) &&
+                  !(agent->vitals.run.answers && agent->vitals.run.answer.is_catching_up);
     bool counts = record->rests_since.ms == 0 && pulse->time.ms >= record->counts_from.ms;
     uint64_t missed = record->account.missed;
     if (counts && sign == '0' && record->counted.n > 0 && record->counts_from.ms == 0)
@@ -215,7 +213,8 @@ void guard_count_block(struct agent *agent, const struct view *view, struct heig
     record->counted = height;
     record->counted_at = at.ms > record->counted_at.ms ? at : record->counted_at;
     /* The previous version's last signature can arrive after the install. */
-    bool can_be_its_own = record->has_signed_last || own->answers || !agent->follow.ready;
+    bool can_be_its_own =
+        record->has_signed_last || agent->vitals.run.answers || !agent->follow.ready;
     bool has_signed =
         sign == '.' ? record->has_signed_last : trial->evidence.has_signed_last && can_be_its_own;
     trial->is_unsaved |= record->account.missed != missed || record->has_signed_last != has_signed;
@@ -289,9 +288,9 @@ bool guard_is_validator_paused(const struct agent *agent)
  * time. */
 static bool is_chain_seen_still(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    enum verdict_chain chain = guard_judge_chain(agent);
-    bool follows = progress->answers && !progress->catches_up && !guard_lacks_latest_block(agent);
+    enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
+    bool follows = agent->vitals.run.answers && !agent->vitals.run.answer.is_catching_up &&
+                   !guard_lacks_latest_block(agent);
     return chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_IDLES && follows) ||
            guard_is_at_upgrade(agent) || guard_sees_halt_continue(agent);
 }

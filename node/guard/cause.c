@@ -12,6 +12,7 @@
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/vitals/writer.h"
 #include "proto/base/encoding.h"
 
 #define NAME "failure.json"
@@ -20,22 +21,37 @@
 #define SEEN_LATE_MS 5000 /* by which the agent can see a block after the node has logged it */
 #define CRASHING_EXITS 2
 
+static void take_failure(struct agent *agent, struct vitals_failure failure)
+{
+    writer_take_event(agent, (struct vitals_event){.kind = VITALS_FAILURE, .failure = &failure});
+}
+
+/* Returns whether a failure that was found takes the place of the known one. Only one of the data
+ * outranks what a later run has logged. */
+static bool is_failure_news(const struct vitals *vitals, const struct failure_line *found)
+{
+    const struct failure_line *known = &vitals_get_failure(vitals)->line;
+    const bool is_of_earlier_run = vitals->run.failure.line.kind == FAILURE_NONE;
+    return failure_is_replaced_by(known, found) ||
+           (is_of_earlier_run && !failure_stays_with_data(known->kind));
+}
+
 /* Keeps and saves `found` as the cause of the node's failure, if it explains that better than the
  * known cause. The next search begins after it, and so shows what has become of the node since. */
 static void record_cause(struct agent *agent, const struct failure_line *found)
 {
     struct guard_cause *cause = &agent->guard.cause;
+    uint64_t height = vitals_get_height(&agent->vitals);
     if (found->kind != FAILURE_NEEDS_UPGRADE) {
         cause->since = cause->read_to;
-        cause->exits_at_failure = cause->exits;
+        cause->exits_at_failure = agent->vitals.exits.without_block;
     }
-    if (!failure_is_replaced_by(&cause->line, found))
+    if (!is_failure_news(&agent->vitals, found))
         return;
-    cause->line = *found;
-    cause->height = agent->guard.progress.height;
-    agent->witnesses.failed_ms = zclock_mono();
+    take_failure(agent, (struct vitals_failure){*found, height, zclock_mono()});
+    cause->is_saved = true;
     json_t *record = json_pack("{s:i, s:i, s:o, s:o}", "version", 1, "kind", found->kind, "text",
-                               json_text(found->text), "height", json_number(cause->height));
+                               json_text(found->text), "height", json_number(height));
     if (found->is_measured)
         json_set(record, "measured", json_true());
     (void)!light_save_json(agent_dir(agent), NAME, record, NULL);
@@ -50,7 +66,6 @@ static void end_search(struct agent *agent)
     struct guard_cause *cause = &agent->guard.cause;
     if (cause->signer.search == EXIT_BEING_READ)
         cause->signer.search = EXIT_READ;
-    guard_end_signer_search(agent);
     if (guard_end_upgrade_search(agent) || cause->signer.is_in_search)
         cause->since = cause->next_since = cause->read_to;
     if (!cause->signer.is_in_search)
@@ -78,12 +93,14 @@ static void begin_search(struct agent *agent)
         end_search(agent);
 }
 
-/* Forgets the known failure, and removes its file. */
-static void drop_failure(struct agent *agent)
+/* Removes the file of a failure that is over. Returns whether there was one. */
+static bool remove_past_failure(struct agent *agent)
 {
-    if (agent->guard.cause.line.kind != FAILURE_NONE)
-        file_remove(agent_dir(agent), NAME);
-    agent->guard.cause.line = (struct failure_line){.kind = FAILURE_NONE};
+    if (!agent->guard.cause.is_saved || vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE)
+        return false;
+    file_remove(agent_dir(agent), NAME);
+    agent->guard.cause.is_saved = false;
+    return true;
 }
 
 /* Returns whether the node has exited with a different error since it has last shown its failure.
@@ -91,10 +108,11 @@ static void drop_failure(struct agent *agent)
 static bool has_failed_differently(const struct agent *agent)
 {
     const struct guard_cause *cause = &agent->guard.cause;
-    bool keeps_exiting = cause->exits >= cause->exits_at_failure + CRASHING_EXITS;
-    return !agent->guard.progress.answers &&
+    bool keeps_exiting =
+        agent->vitals.exits.without_block >= cause->exits_at_failure + CRASHING_EXITS;
+    return !agent->vitals.run.answers &&
            cause->later_words.rank >= (keeps_exiting ? WORDS_ERROR : WORDS_LAST) &&
-           !failure_is_repeated_in(&cause->line, &cause->later_words);
+           !failure_is_repeated_in(&vitals_get_failure(&agent->vitals)->line, &cause->later_words);
 }
 
 /* Forgets the failure of an earlier run, after a search that has not found it again. The need for
@@ -102,14 +120,15 @@ static bool has_failed_differently(const struct agent *agent)
 static void drop_past_failure(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    if (cause->line.kind == FAILURE_NONE || cause->line.kind == FAILURE_NEEDS_UPGRADE)
+    if (vitals_get_failure_kind(&agent->vitals) == FAILURE_NONE ||
+        vitals_get_failure_kind(&agent->vitals) == FAILURE_NEEDS_UPGRADE)
         return;
     if (has_failed_differently(agent))
         last_words_replace(agent, &cause->later_words, cause->since);
-    else if (cause->line.kind != FAILURE_CONSENSUS || !cause->has_replayed ||
-             !agent->guard.progress.answers)
+    else if (vitals_get_failure_kind(&agent->vitals) != FAILURE_CONSENSUS || !cause->has_replayed ||
+             !agent->vitals.run.answers)
         return;
-    drop_failure(agent);
+    take_failure(agent, (struct vitals_failure){});
     agent_changed(agent);
 }
 
@@ -129,7 +148,7 @@ static void on_log_line(void *owner, const struct node_line *line)
 {
     struct agent *agent = owner;
     struct guard_cause *cause = &agent->guard.cause;
-    if (cause->line.kind != FAILURE_NONE) {
+    if (vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE) {
         node_words_follow(&cause->later_words, line);
         cause->has_replayed |= phrase_is_in(line->text, PHRASE_WAL_REPLAYED);
     }
@@ -139,14 +158,12 @@ static void on_log_line(void *owner, const struct node_line *line)
     guard_take_key_news(agent, line);
 }
 
-/* Forgets the cause of the node's failure and its exits, and removes the cause's file. */
+/* Forgets what the search has gathered about the node's failure. */
 static void clear_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    drop_failure(agent);
     cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
-    cause->exits = cause->exits_at_failure = 0;
-    cause->signer.line[0] = '\0';
+    cause->exits_at_failure = 0;
     cause->signer.connections = 0;
 }
 
@@ -154,11 +171,13 @@ void guard_forget_failure_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     clear_cause(agent);
-    if (agent->runtime) /* an exit that is not counted yet belongs to the earlier run too */
-        cause->falls = runtime_falls(agent->runtime);
+    writer_take_event(agent, (struct vitals_event){.kind = VITALS_CHANGE});
+    (void)remove_past_failure(agent);
+    cause->searched_run = agent->vitals.exits.latest_run;
     guard_forget_needed_upgrade(agent);
     node_log_close(&cause->log);
-    cause->signer = (struct guard_remote_signer){.search = EXIT_NOT_ASKED};
+    cause->signer =
+        (struct guard_remote_signer){.search = EXIT_NOT_ASKED, .search_ms = zclock_mono()};
     if (cause->log.settings)
         cause->since = cause->next_since = node_log_find_end(&cause->log);
     last_words_outdate(agent, cause->since);
@@ -178,12 +197,14 @@ void guard_load_failure_cause(struct agent *agent)
     cause->since = cause->next_since = node_log_find_end(&cause->log);
     last_words_outdate(agent, cause->since);
     if (kind > FAILURE_NONE && kind <= FAILURE_DISK_FULL) {
-        cause->line.kind = (enum failure_kind)kind;
-        text_fit(cause->line.text, sizeof cause->line.text, "%s", in_text(kept, "text"));
-        cause->line.cause = node_words_find_cause(cause->line.text);
-        cause->line.is_measured = in_bool(kept, "measured");
-        cause->height = (uint64_t)in_number(kept, "height");
-        agent->witnesses.failed_ms = INT64_MAX; /* it might be the same run */
+        struct vitals_failure failure = {
+            .line = {.kind = (enum failure_kind)kind, .is_measured = in_bool(kept, "measured")},
+            .height = (uint64_t)in_number(kept, "height")};
+        text_fit(failure.line.text, sizeof failure.line.text, "%s", in_text(kept, "text"));
+        failure.line.cause = node_words_find_cause(failure.line.text);
+        take_failure(agent, failure);
+        cause->seen_height = failure.height;
+        cause->is_saved = true;
     }
     json_decref(kept);
 }
@@ -202,7 +223,7 @@ static void check_app_hash(struct agent *agent, const json_t *header)
     snprintf(height, sizeof height, "%" PRIu64, cause->app_height + 1);
     hex_encode_upper(cause->app_hash, cause->app_hash_size, ours);
     if (strcmp(in_text(header, "height"), height) != 0 || strlen(theirs) != strlen(ours) ||
-        strcmp(theirs, ours) == 0 || !guard_is_left_behind(agent))
+        strcmp(theirs, ours) == 0 || !vitals_is_left_behind(&agent->vitals))
         return;
     text_fit(found.text, sizeof found.text,
              "its app hash after block %" PRIu64 " is %.8s, and the chain's is %.8s",
@@ -261,20 +282,17 @@ static void on_app_info(void *owner, const struct rpc_answer *answer)
 
 /* --- each second --- */
 
-/* Forgets the cause of a failure when the node shows a new block, and moves the start of the log
- * search to where the log ended at an earlier block. A line about the next blocks can be written
- * before the agent sees this one. */
-static void clear_cause_if_height_rose(struct agent *agent)
+/* Moves the start of the log's search to where the log ended at an earlier block, when the node
+ * shows a new one. A line about the next blocks can be written before the agent sees this one. */
+static void skip_lines_before_block(struct agent *agent, bool had_cause)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    const struct guard_progress *progress = &agent->guard.progress;
-    uint64_t before = cause->seen_height > 0 ? cause->seen_height : cause->height;
-    if (!progress->answers)
+    uint64_t before = cause->seen_height;
+    if (!agent->vitals.run.answers)
         return;
-    cause->seen_height = progress->height;
-    if (progress->height <= before)
+    cause->seen_height = vitals_get_height(&agent->vitals);
+    if (vitals_get_height(&agent->vitals) <= before)
         return;
-    bool had_cause = cause->line.kind != FAILURE_NONE;
     int64_t marked_ms = zclock_time() - cause->next_since.unix_ms;
     clear_cause(agent);
     if (had_cause || marked_ms < 0 || marked_ms >= SEEN_LATE_MS) {
@@ -284,46 +302,35 @@ static void clear_cause_if_height_rose(struct agent *agent)
     last_words_outdate(agent, cause->since);
 }
 
-/* Counts the node's exits since the last call. Returns whether there were any. */
-static bool record_new_exits(struct agent *agent)
-{
-    struct guard_cause *cause = &agent->guard.cause;
-    uint64_t falls = runtime_falls(agent->runtime);
-    bool has_exited = falls > cause->falls;
-    cause->exits += has_exited ? (uint32_t)(falls - cause->falls) : 0;
-    cause->falls = falls;
-    return has_exited;
-}
-
 /* Returns whether a version on trial takes no block on a chain that can idle. Only its log tells
  * then whether it waits or has failed. The usual gap between blocks can be longer than the
  * trial. */
 static bool is_idle_on_trial(const struct agent *agent)
 {
     return guard_is_on_trial(agent) && agent_may_idle(agent) &&
-           zclock_mono() - agent->guard.progress.height_ms >= IDLE_MS;
+           zclock_mono() - agent->vitals.run.height_ms >= IDLE_MS;
 }
 
 void guard_find_failure_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    const struct guard_progress *progress = &agent->guard.progress;
-    clear_cause_if_height_rose(agent);
-    bool has_exited = record_new_exits(agent);
+    skip_lines_before_block(agent, remove_past_failure(agent));
+    bool has_exited = agent->vitals.exits.latest_run > cause->searched_run;
+    cause->searched_run = agent->vitals.exits.latest_run;
     last_words_poll(agent);
-    if (has_exited) /* a node starts only once it has its signer */
-        cause->signer.vote_at_complaint = (struct own_vote){.height = 0};
-    if (has_exited || !progress->answers)
+    if (has_exited || !agent->vitals.run.answers)
         cause->signer.connections = 0;
-    bool works = progress->answers && !is_idle_on_trial(agent) &&
-                 (!guard_is_node_stalled(agent) || guard_judge_chain(agent) == VERDICT_CHAIN_IDLES);
+    bool works = agent->vitals.run.answers && !is_idle_on_trial(agent) &&
+                 !vitals_stands_far_behind(&agent->vitals) &&
+                 (!vitals_is_node_stalled(&agent->vitals) ||
+                  vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_IDLES);
     if (agent_is_in_maintenance(agent))
         guard_forget_failure_cause(agent); /* its operator is changing the node */
     else if (has_exited || (!works && zclock_mono() - cause->read_ms >= READ_MS)) {
         cause->read_ms = zclock_mono();
         begin_search(agent);
-        if (cause->line.kind < FAILURE_NEEDS_UPGRADE && cause->ticket == 0 &&
-            guard_is_left_behind(agent))
+        if (vitals_get_failure_kind(&agent->vitals) < FAILURE_NEEDS_UPGRADE && cause->ticket == 0 &&
+            vitals_is_left_behind(&agent->vitals))
             cause->ticket = rpc_call(agent->rpc, "abci_info", NULL, 0, on_app_info, agent);
     }
 }
@@ -348,9 +355,4 @@ bool guard_explain_exit(struct agent *agent)
         guard_judge_exit(agent);
     signer->has_caused_exit |= check->facts.has_hit;
     return true;
-}
-
-bool guard_is_crashing(const struct agent *agent)
-{
-    return agent->guard.cause.exits >= CRASHING_EXITS;
 }

@@ -1,10 +1,10 @@
 /* What shows whether this very node works, where the validator's signatures do not.
  *
- *     execution.c       an idle chain has no next block to sign, so the latest one has to serve
+ *     planned_halt.c    an idle chain has no next block to sign, so the latest one has to serve
  *     needed_upgrade.c  it has caught up to an upgrade's height, and has exited there
  *     new_chain.c       the node has begun a chain that the agent does not follow
  *     signing_errors.c  other nodes sign for the validator too (runtime.signs_on)
- *     silence.c         its RPC gives no answer, so the agent might see no blocks */
+ *     estimate.c        its RPC gives no answer, so the agent might see no blocks */
 #ifndef STAGGER_NODE_GUARD_EVIDENCE_H
 #define STAGGER_NODE_GUARD_EVIDENCE_H
 
@@ -13,14 +13,11 @@
 #define GUARD_SIGNATURE_PROVES_NOTHING                                                             \
     "with runtime.signs_on, the validator's signature does not prove that this node can sign"
 
-/* --- execution.c --- */
+/* --- planned_halt.c --- */
 
 /* Asks the node which block it has executed, while a turn or a version on a chain that can idle
  * depends on that. Call it each second. */
 void guard_poll_execution(struct agent *agent);
-/* Returns the latest block that the node has executed. Its /status also shows one that it has only
- * stored, and serves if the node does not tell more. */
-uint64_t guard_find_executed_height(const struct agent *agent);
 /* Returns whether the chain rests at a block that the node has not executed. This and the next two
  * are false in the halt for a plan or a halt-height. */
 bool guard_lacks_latest_block(const struct agent *agent);
@@ -65,22 +62,23 @@ void guard_poll_signing_errors(struct agent *agent);
 /* Returns the latest of them if the node logs one at every block, or else NULL. */
 const char *guard_find_signing_error(const struct agent *agent);
 
-/* --- silence.c --- */
+/* --- estimate.c --- */
 
-/* Notes which process the node is. Call it when the node begins to answer. */
-void guard_note_answering_process(struct agent *agent);
-/* Returns whether a node that has answered has exited since, for a driver that does not see exits
- * by itself. If the node's process was seen, that alone decides. Otherwise its port has to be
- * closed, and a timeout is no exit. */
-bool guard_shows_exit(const struct agent *agent);
+/* Returns whether the agent has just started, or it or its host has just stood still. The time that
+ * has passed proves nothing until the sources have been asked, and have had time to answer. */
+bool guard_awaits_sources(const struct agent *agent);
+/* Returns whether the version on trial was installed during a halt, shows no failure, and no one is
+ * seen beyond that halt. The lack of blocks does not count against it then. */
+bool guard_trial_awaits_chain(const struct agent *agent);
+/* Returns whether, in addition, a node answers that would show the end of that halt. Without one,
+ * missed blocks are estimated by the clock, since the chain might have continued. */
+bool guard_sees_halt_continue(const struct agent *agent);
+/* Returns how many blocks the chain has produced since `since` that the agent has not seen. It is
+ * an estimate unless other nodes report their height. */
+uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since);
 
-/* Follows the height of the node's signing state. Call it each second, after that was read. */
-void guard_follow_signing_state(struct agent *agent);
-/* Returns whether that state keeps the chain's pace (coord/signing_pace.h). One that rises more
- * slowly excuses nothing. */
-bool guard_is_signing_state_rising(const struct agent *agent);
-/* Returns whether that state is behind, and has just come closer to the chain. */
-bool guard_is_signing_state_gaining(const struct agent *agent);
+/* Passes the node's signing state to the vitals. Call it each second, after that was read. */
+void guard_report_signing_state(struct agent *agent);
 /* Returns whether it has risen since the node's start, at any pace. A migration is over then. */
 bool guard_has_signed_since_start(const struct agent *agent);
 /* Returns how many of the trial's unseen blocks count as missed: all but those during which the

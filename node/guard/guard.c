@@ -1,10 +1,13 @@
 /* Opens, closes and polls the parts of the guard (guard.h). */
 #include "node/guard/guard.h"
 
+#include "node/base/recent.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/evidence.h"
-
 #include "node/guard/stopped.h"
+#include "node/home/places.h"
+
+#define LOADED_MS 2900 /* between two looks at the files that the node has loaded */
 
 bool guard_open(struct agent *agent, struct fault *fault)
 {
@@ -46,7 +49,20 @@ static bool do_running_files_work(const struct agent *agent)
 {
     bool is_mute = agent_is_ready(agent) && !agent_is_follower(agent) && agent_in_set(agent) &&
                    !coord_is_missed(&agent->core, agent_view(agent));
-    return guard_is_node_in_sync(agent) && (!is_mute || guard_is_signer_away(agent));
+    return vitals_is_node_in_sync(&agent->vitals) &&
+           (!is_mute || vitals_is_signer_away(&agent->vitals));
+}
+
+/* Finds out which of the node's files its process has loaded. */
+static void poll_loaded_files(struct agent *agent)
+{
+    struct loaded *loaded = &agent->guard.loaded;
+    if (!place_home(agent->settings) || is_recent(loaded->polled_ms, LOADED_MS))
+        return;
+    loaded->polled_ms = zclock_mono();
+    loaded_poll(loaded, agent->settings, agent_dir(agent),
+                runtime_sees_node(agent->runtime) ? runtime_pid(agent->runtime) : 0,
+                agent->vitals.run.answers);
 }
 
 void guard_poll(struct agent *agent)
@@ -56,23 +72,24 @@ void guard_poll(struct agent *agent)
     if (!agent->runtime)
         return;
     stopped_poll(agent);
+    poll_loaded_files(agent);
+    guard_find_failure_cause(agent);
+    guard_poll_migration(agent);
     if (agent->instance.suspended) { /* coord/UPGRADE.md decides on all but the key */
         guard_poll_signing_state(agent, false);
         guard_poll_key(agent);
         return;
     }
-    guard_poll_progress(agent);
-    guard_find_failure_cause(agent);
     guard_poll_needed_upgrade(agent);
     guard_poll_signing_errors(agent);
     facts->is_in_sync = do_running_files_work(agent);
-    if (guard_is_node_in_sync(agent))
-        facts->followed_ms = agent->guard.progress.rose_ms;
-    facts->has_logged_failure =
-        agent->guard.cause.line.kind != FAILURE_NONE || guard_is_signer_away(agent);
-    facts->is_silent = !agent->guard.progress.answers && !facts->has_logged_failure;
+    if (vitals_is_node_in_sync(&agent->vitals))
+        facts->followed_ms = agent->vitals.run.rose_ms;
+    facts->has_logged_failure = vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
+                                vitals_is_signer_away(&agent->vitals);
+    facts->is_silent = !agent->vitals.run.answers && !facts->has_logged_failure;
     guard_poll_signing_state(agent, false);
-    guard_follow_signing_state(agent);
+    guard_report_signing_state(agent);
     guard_poll_key(agent);
     guard_poll_budget(agent);
     guard_poll_trial(agent);

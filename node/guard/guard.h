@@ -2,7 +2,7 @@
  * gathers the facts for the pure functions that decide, and keeps what has to outlast the
  * agent.
  *
- *     progress.c  do the chain and the node move?    --+
+ *     the vitals  do the chain and the node move?    --+
  *     cause.c     why is the node stuck?             --+--> trial.c  verdict_judge()  coord/verdict.h
  *     remote_signer.c  is its signer away?           --+
  *     budget.c    which blocks has the change cost?  --+
@@ -15,6 +15,7 @@
 #ifndef STAGGER_NODE_GUARD_GUARD_H
 #define STAGGER_NODE_GUARD_GUARD_H
 
+#include "coord/vitals_judge.h"
 #include "node/state/state.h"
 
 /* --- guard.c --- */
@@ -26,55 +27,28 @@ void guard_close(struct agent *agent);
 /* Runs all of the guard's periodic checks. Call it each second. */
 void guard_poll(struct agent *agent);
 
-/* --- progress.c --- */
+/* --- planned_halt.c --- */
 
-/* Records the node's height. If its next block is late, asks its peers and the other nodes for
- * their heights. */
-void guard_poll_progress(struct agent *agent);
-/* Asks the node for its peers' heights at once, unless that question is open. */
-void guard_ask_peers_for_heights(struct agent *agent);
-/* Returns whether the chain produces blocks, idles for lack of transactions, or has halted, or that
- * this is unknown. */
-enum verdict_chain guard_judge_chain(const struct agent *agent);
-/* Returns whether the chain idles at the node's block. A stuck node looks the same, so the others
- * must have been asked for their heights since it has shown that block, and none can be ahead. */
-bool guard_is_node_resting(const struct agent *agent);
+/* Returns whether the node works. Readiness, the status and the check before a stop all take that
+ * from here. */
+struct node_health guard_judge_health(const struct agent *agent);
 
-/* Returns the best known height of the chain. It can rest on unsigned reports of the node's
- * peers. */
-uint64_t guard_chain_height(const struct agent *agent);
+/* --- migration.c --- */
 
-/* Returns whether the chain is known to continue while the node stays at its height. */
-bool guard_is_left_behind(const struct agent *agent);
+/* Looks whether a node that has not opened its RPC works on its data. Call it each second. */
+void guard_poll_migration(struct agent *agent);
+/* Returns whether it does. */
+bool guard_is_node_loading(const struct agent *agent);
+/* Returns whether it does so with a new version. */
+bool guard_is_node_migrating(const struct agent *agent);
+/* Returns whether a new version has not opened its RPC, and its work cannot be watched. */
+bool guard_might_migrate_unseen(const struct agent *agent);
 
-/* Returns whether the chain continues, and the node's answers have shown the same height for longer
- * than a slow round takes. The wait for an answer does not count, since the node can sign in that
- * time. */
-bool guard_is_node_stuck(const struct agent *agent);
+/* --- key_process.c --- */
 
-/* Returns whether the node is more than a few blocks behind the chain, even if its height rises. */
-bool guard_is_far_behind(const struct agent *agent);
-
-/* Returns whether the node's height has risen within the time of a few blocks. */
-bool guard_is_node_rising(const struct agent *agent);
-
-/* Returns whether the node answers, is not catching up, and has had a new block lately. */
-bool guard_is_node_in_sync(const struct agent *agent);
-
-/* Returns whether the node has shown no new block for longer than a slow round takes. */
-bool guard_is_node_stalled(const struct agent *agent);
-
-/* Returns how many blocks the chain has produced since `since` that the agent has not seen. It is
- * an estimate unless other nodes report their height. */
-uint64_t guard_count_unseen_blocks(const struct agent *agent, struct instant since);
-enum down_evidence {
-    /* For safety: it has ended, and its databases are free. One that does not answer might still
-     * sign. */
-    DOWN_PROVEN,
-    /* For display: its driver sees none, and none answers. One that was started by hand does. */
-    DOWN_LIKELY,
-};
-bool guard_is_node_down(const struct agent *agent, enum down_evidence evidence);
+/* Returns whether the node has ended, and its databases are free. One that only does not answer
+ * might still sign. */
+bool guard_is_node_proven_down(const struct agent *agent);
 /* Returns whether the driver, the RPC or a lock shows that the node runs. */
 bool guard_is_node_seen_running(const struct agent *agent);
 
@@ -83,14 +57,11 @@ bool guard_is_node_seen_running(const struct agent *agent);
 /* Loads the stored cause of the node's failure, and prepares to read the node's log from its
  * present end. */
 void guard_load_failure_cause(struct agent *agent);
-/* Counts the node's exits. If it exits or is stuck, searches its log and compares its app hash to
- * find out why. During a trial it searches the log on an idle chain too. */
+/* If the node exits or is stuck, searches its log and compares its app hash to find out why.
+ * During a trial it searches the log on an idle chain too. */
 void guard_find_failure_cause(struct agent *agent);
 /* Discards the known cause of the node's failure, and skips what its log holds so far. */
 void guard_forget_failure_cause(struct agent *agent);
-
-/* Returns whether the node has exited again and again without a new block. */
-bool guard_is_crashing(const struct agent *agent);
 
 /* Finds out whether a version on trial has exited, or failed to start, for want of its remote
  * signer or of an upgrade. Returns false while the node's log is still being read: call it again
@@ -101,15 +72,10 @@ bool guard_explain_exit(struct agent *agent);
 
 /* Returns whether the node has a remote signer, or nothing shows that it has none. */
 bool guard_might_sign_remotely(const struct agent *agent);
-/* These enclose a search of the node's log. A vote that is newer than a complaint ends it, since
- * the node logs the return of its signer only at the level info. */
+/* Notes that a search of the node's log begins. */
 void guard_begin_signer_search(struct agent *agent);
-void guard_end_signer_search(struct agent *agent);
 /* Notes what a line of the node's log says about its remote signer. */
 void guard_take_signer_news(struct agent *agent, const struct node_line *line);
-/* Returns whether the node has lately logged that it lacks its remote signer, and has taken no
- * block since. */
-bool guard_is_signer_away(const struct agent *agent);
 /* Decides whether the signer has caused the latest exit, once the log has been read up to that. */
 void guard_judge_exit(struct agent *agent);
 /* Removes the Unix socket of priv_validator_laddr if no process listens on it. A node leaves it
@@ -383,6 +349,10 @@ bool guard_has_reached_upgrade(const struct agent *agent);
 /* Records in the trial that a driver's step has ended. A rollback that has succeeded ends the
  * trial. */
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok);
+
+/* Judges a version on trial from scratch, since its node has exited. That is not so for want of its
+ * signer: limits.trial has to end such a trial. */
+void guard_note_exit(struct agent *agent);
 
 /* Creates the trial's record, without a limit of missed blocks, if it is missing and the journal's
  * `memory` shows a trial or a rollback in progress. Earlier releases of stagger recorded those only

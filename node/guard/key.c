@@ -106,7 +106,7 @@ bool guard_suspects_spare(const struct agent *agent)
     const struct guard_key *key = &agent->guard.key;
     return key->is_local && key->history.is_file_unused && key->history.latest.has_file &&
            !key->is_path_new && !key->is_unused_file_accepted && !guard_awaits_key_release(agent) &&
-           (agent->guard.progress.answers || guard_is_node_seen_running(agent));
+           (agent->vitals.run.answers || guard_is_node_seen_running(agent));
 }
 
 /* Returns whether the operator waits for a turn, and no upgrade or setting needs that turn too. */
@@ -284,7 +284,7 @@ static bool judge_twin(void *owner, const struct key_twin *twin)
     if (!key->is_local || !can_sign ||
         (!twin->does_own_answer && guard_is_node_seen_running(agent)))
         return false;
-    if (latest->node == KEY_NODE_VOTING && !guard_is_left_behind(agent) &&
+    if (latest->node == KEY_NODE_VOTING && !vitals_is_left_behind(&agent->vitals) &&
         !guard_signs_elsewhere(agent))
         return true;
     if (open_evidence(agent))

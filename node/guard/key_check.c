@@ -13,6 +13,7 @@
 #include "node/home/places.h"
 #include "node/home/signer_check.h"
 #include "node/state/pace.h"
+#include "node/vitals/writer.h"
 
 /* A node says that it has caught up just before its check, so that has to last. */
 #define IN_SYNC_MS 3000
@@ -51,7 +52,8 @@ static void incur_check(struct agent *agent)
     if (!key->is_local || !runtime_driver(agent->settings)->starts ||
         (agent_is_follower(agent) && now.file.height == 0))
         return;
-    uint64_t last = is_state_known(agent, &now) ? now.file.height : agent->guard.progress.height;
+    uint64_t last =
+        is_state_known(agent, &now) ? now.file.height : vitals_get_height(&agent->vitals);
     const struct instant exited_at = find_exit_time(agent);
     key->check.debt = (struct key_check_debt){
         .exited_at = exited_at,
@@ -91,14 +93,15 @@ bool key_is_check_due(const struct agent *agent)
     if (!guard_owes_key_check(agent) || !agent->guard.key.is_local || agent->instance.suspended)
         return false;
     return check->is_armed || agent_now().ms >= check->debt.due.ms ||
-           (check->debt.due_height > 0 && guard_chain_height(agent) >= check->debt.due_height);
+           (check->debt.due_height > 0 &&
+            vitals_find_head(&agent->vitals) >= check->debt.due_height);
 }
 
 /* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. A debt
  * too many costs nothing, so it needs no proof of the stop: a tool can hold the databases. */
 static void follow_maintenance(struct agent *agent)
 {
-    bool is_silent = agent->node.step == STEP_NONE && !agent->guard.progress.answers;
+    bool is_silent = agent->node.step == STEP_NONE && !agent->vitals.run.answers;
     forget_findings(&agent->guard.key.check);
     if (!guard_owes_key_check(agent) && !*agent->turn.until_boot &&
         (is_silent || !guard_is_node_seen_running(agent)))
@@ -112,7 +115,7 @@ static void follow_maintenance(struct agent *agent)
 static bool is_kept_down(const struct agent *agent)
 {
     return (agent_is_in_maintenance(agent) && !*agent->turn.until_boot) ||
-           (guard_signs_elsewhere(agent) && guard_is_node_down(agent, DOWN_PROVEN));
+           (guard_signs_elsewhere(agent) && guard_is_node_proven_down(agent));
 }
 
 static void remove_setting(struct agent *agent)
@@ -189,7 +192,7 @@ void key_take_check_answer(struct agent *agent, const struct key_reading *readin
     if (check->facts.shown.height == 0)
         check->facts.shown = (struct key_check_block){reading->height, reading->block_time};
     if (check->facts.might_hide_hit)
-        guard_ask_peers_for_heights(agent);
+        writer_ask_peers(agent);
 }
 
 void key_follow_joining(struct agent *agent, const struct key_reading *reading)
@@ -243,7 +246,7 @@ static void gather_facts(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     struct key_check_facts *facts = &key->check.facts;
     const struct key_reading now = key_begin_reading(agent);
-    const struct height_report *peers = &agent->guard.progress.peers;
+    const struct height_report *peers = &agent->vitals.course.reports[VITALS_PEERS];
     struct key_signature found = {};
     if (key->check.is_armed)
         gather_exits(agent);
@@ -281,8 +284,8 @@ static bool needs_further_start(const struct key_check *check)
 static void judge_check(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
-    bool has_exited = check->is_armed && check->judged_falls < agent->guard.cause.falls;
-    check->judged_falls = agent->guard.cause.falls;
+    bool has_exited = key_awaits_check_verdict(agent);
+    check->judged_falls = agent->vitals.exits.count;
     gather_facts(agent);
     switch (key_judge_check(&check->facts)) {
     case KEY_CHECK_OPEN:
@@ -311,8 +314,11 @@ static void judge_check(struct agent *agent)
 /* A version on trial gets its exit excused before the verdict ends the check. */
 static bool is_exit_explained(const struct agent *agent)
 {
-    return !node_log_is_reading(&agent->guard.cause.log) &&
-           (!guard_is_on_trial(agent) || agent->node.falls >= runtime_falls(agent->runtime));
+    const struct vitals_exits *exits = &agent->vitals.exits;
+    const bool is_searched = (!agent->runtime || runtime_falls(agent->runtime) == exits->count) &&
+                             agent->guard.cause.searched_run == exits->latest_run &&
+                             !node_log_is_reading(&agent->guard.cause.log);
+    return is_searched && (!guard_is_on_trial(agent) || agent->node.untold_exits == 0);
 }
 
 void key_poll_check(struct agent *agent)

@@ -39,7 +39,7 @@ static bool is_node_down(const struct agent *agent)
         return true;
     return agent_is_in_maintenance(agent) && agent->node.step == STEP_NONE
                ? !guard_is_node_seen_running(agent)
-               : guard_is_node_down(agent, DOWN_PROVEN);
+               : guard_is_node_proven_down(agent);
 }
 
 /* Takes a blank file of which the agent has no copy for a reset. The signatures of the last minutes
@@ -99,7 +99,7 @@ enum key_node key_judge_unheard_node(const struct agent *agent)
 bool key_is_answer_foreign(const struct agent *agent)
 {
     return runtime_driver(agent->settings)->is_parent && !agent->guard.key.has_seen_file_rise &&
-           guard_is_node_down(agent, DOWN_PROVEN);
+           guard_is_node_proven_down(agent);
 }
 
 void key_complete_reading(const struct agent *agent, struct key_reading *reading,

@@ -105,7 +105,7 @@ void guard_release_key(struct agent *agent)
         guard_end_key_check(agent); /* it would find settled signatures */
     key->evidence = (struct key_evidence){.is_open = false};
     key->released_ms = zclock_mono();
-    key->released_height = agent->alarm.latest.height;
+    key->released_height = agent->vitals.course.head.height;
     key->is_in_doubt = false;
     key->is_unused_file_accepted = key->history.is_file_unused;
     guard_settle_signatures(agent, last.ms > agent_now().ms ? last : agent_now());

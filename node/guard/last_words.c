@@ -116,7 +116,7 @@ static void skip_outlived_lines(struct agent *agent)
 {
     struct guard_last_words *last = &agent->guard.last_words;
     int64_t age_ms = zclock_time() - last->answered_at.unix_ms;
-    if (!agent->guard.progress.answers || agent->guard.cause.line.kind != FAILURE_NONE ||
+    if (!agent->vitals.run.answers || vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
         (age_ms >= 0 && age_ms < OUTLIVED_MS))
         return;
     if (age_ms > 0)

@@ -8,7 +8,6 @@
 #include "node/backup/fingerprint.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "proto/base/text.h"
@@ -53,9 +52,9 @@ struct life_sight guard_gather_life_sight(const struct agent *agent)
     sight.works = does_version_work(agent);
     sight.has_fixed_node = guard_has_trial_fixed_node(agent);
     sight.has_passed = trial->verdict == VERDICT_PASSED && !turn->trial;
-    sight.runs = agent->guard.progress.answers && runtime_health(agent->runtime) != RUNTIME_DOWN;
+    sight.runs = agent->vitals.run.answers && agent->vitals.process.state != VITALS_PROCESS_DOWN;
     sight.era = agent->owner.requests.era;
-    sight.has_chain_halted = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
+    sight.has_chain_halted = vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED;
     sight.has_reached_upgrade = guard_has_reached_upgrade(agent);
     sight.was_upgrade_due = trial->record.was_upgrade_due;
     return sight;
@@ -137,7 +136,7 @@ bool guard_is_plain_restart(const struct agent *agent)
 
 bool guard_is_patch_unreachable(const struct agent *agent)
 {
-    return !agent->guard.progress.answers && guard_is_patch_on_trial(agent);
+    return !agent->vitals.run.answers && guard_is_patch_on_trial(agent);
 }
 
 bool guard_is_way_back_queued(const struct agent *agent)
@@ -213,11 +212,12 @@ static void update_failed_versions(struct trial_record *record, const char *vers
  * and no one is seen to continue. Returns 0 otherwise. */
 static uint64_t find_halt_height(const struct agent *agent)
 {
-    enum verdict_chain chain = guard_judge_chain(agent);
-    bool is_stuck = (agent->guard.progress.answers && guard_is_node_stalled(agent)) ||
-                    agent->guard.cause.line.kind != FAILURE_NONE || guard_is_crashing(agent);
+    enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
+    bool is_stuck = (agent->vitals.run.answers && vitals_is_node_stalled(&agent->vitals)) ||
+                    vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
+                    vitals_is_crashing(&agent->vitals);
     bool has_halted = chain == VERDICT_CHAIN_HALTED || (chain == VERDICT_CHAIN_UNKNOWN && is_stuck);
-    return has_halted ? guard_chain_height(agent) : 0;
+    return has_halted ? vitals_find_head(&agent->vitals) : 0;
 }
 
 /* Records the limit of missed blocks and the halt-height of the change for which the node is
@@ -228,7 +228,7 @@ static void account_for_change(struct agent *agent, enum life_event event)
     uint64_t halt_height = halt_settings_read_height(agent->settings);
     bool is_first_try = agent->core.memory.attempts == 0;
     if (!guard_trial_awaits_chain(agent))
-        agent->witnesses.patched_at = find_halt_height(agent);
+        agent->guard.trial.patched_at = find_halt_height(agent);
     if (life_begins_change(&agent->owner.life, event)) {
         guard_begin_budget(agent);
         guard_note_running_binary(agent, true);
@@ -244,7 +244,8 @@ static void account_for_change(struct agent *agent, enum life_event event)
     }
     if (record->is_waived)
         record->account.budget = VERDICT_NO_BUDGET;
-    if (halt_height > 0 && halt_height >= agent->guard.progress.height && record->last_height == 0)
+    if (halt_height > 0 && halt_height >= vitals_get_height(&agent->vitals) &&
+        record->last_height == 0)
         record->last_height = halt_height;
 }
 
@@ -264,7 +265,7 @@ static void note_outcome(struct agent *agent, const struct life_sight *sight, en
         record->given_up_at = record->counted;
     if (is_given_up || event == LIFE_PASSES)
         update_failed_versions(record, life->version,
-                               is_given_up && is_other && !guard_is_signer_away(agent));
+                               is_given_up && is_other && !vitals_is_signer_away(&agent->vitals));
     if (event == LIFE_PASSES && is_other)
         agent_say(agent, LEVEL_INFO, "the new version has passed its trial, and stays%s",
                   settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON)

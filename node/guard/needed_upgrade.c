@@ -27,7 +27,7 @@ static bool is_plan_past(const struct agent *agent, const struct height_plan *pl
 {
     const struct life *life = &agent->owner.life;
     struct cosmovisor tree;
-    if (agent->guard.progress.height > plan->height ||
+    if (vitals_get_height(&agent->vitals) > plan->height ||
         place_signed_height(place_home(agent->settings)) > plan->height ||
         (life->is_upgraded && life->upgrade.height >= plan->height))
         return true;
@@ -49,9 +49,9 @@ static bool is_logged_plan_needed(const struct agent *agent)
 static bool has_node_shown_other_height(const struct agent *agent)
 {
     const struct guard_needed_upgrade *needed = &agent->guard.needed;
-    const struct feed_own *own = agent_get_own_node(agent);
-    return own->answers && own->seen_ms > needed->read_ms &&
-           own->latest.n != needed->logged.height && own->latest.n + 1 != needed->logged.height;
+    return agent->vitals.run.answers && agent->vitals.run.answered_ms > needed->read_ms &&
+           vitals_get_height(&agent->vitals) != needed->logged.height &&
+           vitals_get_height(&agent->vitals) + 1 != needed->logged.height;
 }
 
 void guard_poll_needed_upgrade(struct agent *agent)
@@ -81,9 +81,11 @@ bool guard_might_need_upgrade(const struct agent *agent)
 void guard_begin_upgrade_search(struct agent *agent)
 {
     struct guard_needed_upgrade *needed = &agent->guard.needed;
-    uint64_t exits = runtime_falls(agent->runtime);
-    needed->searched_run = exits > needed->exits ? exits : exits + 1;
-    needed->exits = exits;
+    const struct vitals *vitals = &agent->vitals;
+    bool has_new_exit = vitals->exits.latest_run > needed->exited_run;
+    needed->exited_run = vitals->exits.latest_run;
+    needed->searched_run =
+        has_new_exit ? needed->exited_run : vitals->run.number + vitals->run.is_exit_counted;
 }
 
 void guard_take_upgrade_news(struct agent *agent, const struct node_line *line)
@@ -106,7 +108,7 @@ bool guard_end_upgrade_search(struct agent *agent)
         needed->logged = needed->found;
         needed->logged_run = needed->searched_run;
         needed->read_ms = zclock_mono();
-    } else if (needed->exits > needed->logged_run) { /* a later run has exited without the line */
+    } else if (needed->exited_run > needed->logged_run) { /* it has exited without the line */
         needed->logged.height = 0;
     }
     needed->is_in_search = false;

@@ -25,9 +25,9 @@ bool guard_was_genesis_replaced(const struct agent *agent)
 /* A node without a block counts too: a new chain makes none until two thirds have started it. */
 bool guard_is_on_new_chain(const struct agent *agent)
 {
-    if (!guard_was_genesis_replaced(agent) || agent->guard.cause.line.kind != FAILURE_NONE)
+    if (!guard_was_genesis_replaced(agent) ||
+        vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE)
         return false;
-    const struct chain_comparison *all = chain_comparison(agent->chain);
-    return all->count > 0 && all->witnesses[0].answered &&
-           text_hash(all->witnesses[0].status.chain_id) == agent->guard.trial.record.genesis_chain;
+    const char *shown = agent->vitals.run.foreign_chain;
+    return *shown && text_hash(shown) == agent->guard.trial.record.genesis_chain;
 }

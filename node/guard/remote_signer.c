@@ -9,15 +9,13 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
-#include "node/base/json_value.h"
 #include "node/base/node_options.h"
+#include "node/base/recent.h"
 #include "node/base/rights.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
-#include "node/rollcall/rollcall.h"
+#include "node/vitals/writer.h"
 
-/* A node repeats its complaint every few seconds, or once in each start. */
-#define AWAY_MS 180000
 /* The line of a node's next exit can be read together with that of the previous one. */
 #define SAME_SEARCH_MS 10000
 #define VAIN_CONNECTIONS 3
@@ -36,7 +34,7 @@ bool guard_might_sign_remotely(const struct agent *agent)
 static bool count_vain_connection(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
-    if (!agent->guard.progress.answers || cause->line.kind != FAILURE_NONE ||
+    if (!agent->vitals.run.answers || vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
         !guard_might_sign_remotely(agent))
         return false;
     cause->signer.is_in_search = true;
@@ -45,11 +43,17 @@ static bool count_vain_connection(struct agent *agent)
 
 void guard_begin_signer_search(struct agent *agent)
 {
-    const json_t *call = agent->rollcall ? rollcall_get(agent->rollcall) : NULL;
-    struct own_vote vote = {.height = 0};
-    if (agent->guard.progress.answers && in_bool(call, "own_vote"))
-        vote = (struct own_vote){in_number(call, "height"), in_number(call, "round")};
-    agent->guard.cause.signer.vote = vote;
+    struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    signer->previous_search_ms = signer->search_ms;
+    signer->search_ms = zclock_mono();
+}
+
+/* Passes a complaint to the vitals, or with "" its end. */
+static void take_complaint(struct agent *agent, const char *line)
+{
+    int64_t after_ms = agent->guard.cause.signer.previous_search_ms;
+    writer_take_event(
+        agent, (struct vitals_event){.kind = VITALS_COMPLAINT, .complaint = {line, after_ms}});
 }
 
 void guard_take_signer_news(struct agent *agent, const struct node_line *line)
@@ -59,43 +63,22 @@ void guard_take_signer_news(struct agent *agent, const struct node_line *line)
     if (reason_is_signer_connection(line->text) && count_vain_connection(agent))
         news = SIGNER_IS_AWAY;
     if (news == SIGNER_IS_NOT_TO_BLAME)
-        signer->line[0] = '\0';
+        take_complaint(agent, "");
     if (news != SIGNER_IS_AWAY || (!signer->is_in_search && !guard_might_sign_remotely(agent)))
         return;
-    if (!*signer->line)
-        signer->vote_at_complaint = signer->vote;
-    text_fit(signer->line, sizeof signer->line, "%s", node_words_quote(line->text).quote);
-    signer->seen_ms = zclock_mono();
+    take_complaint(agent, node_words_quote(line->text).quote);
     signer->is_line_new = signer->is_in_search = true;
-}
-
-void guard_end_signer_search(struct agent *agent)
-{
-    struct guard_remote_signer *signer = &agent->guard.cause.signer;
-    const struct own_vote *now = &signer->vote, *before = &signer->vote_at_complaint;
-    bool is_newer = now->height > before->height ||
-                    (now->height == before->height && now->round > before->round);
-    if (!*signer->line || !is_newer)
-        return;
-    signer->line[0] = '\0';
-    signer->connections = 0;
-    agent_changed(agent);
-}
-
-bool guard_is_signer_away(const struct agent *agent)
-{
-    const struct guard_remote_signer *signer = &agent->guard.cause.signer;
-    return *signer->line && zclock_mono() - signer->seen_ms < AWAY_MS;
 }
 
 void guard_judge_exit(struct agent *agent)
 {
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
+    const struct vitals_complaint *complaint = vitals_get_complaint(&agent->vitals);
     signer->has_caused_exit =
-        *signer->line && (signer->is_line_new || zclock_mono() - signer->seen_ms < SAME_SEARCH_MS);
+        *complaint->line && (signer->is_line_new || is_recent(complaint->read_ms, SAME_SEARCH_MS));
     signer->is_line_new = false;
     if (!signer->has_caused_exit)
-        signer->line[0] = '\0';
+        take_complaint(agent, "");
 }
 
 /* --- the socket --- */

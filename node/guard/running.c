@@ -89,14 +89,15 @@ enum report_verdict {
  * the installed binary is asked for its name. */
 static enum report_verdict judge_report(struct agent *agent, const char *version)
 {
-    const char *reported = sight_get_version(agent);
+    const char *reported = vitals_get_version(&agent->vitals);
     if (!runtime_traits(agent->runtime)->reinit || !*reported ||
         strcmp(reported, agent->guard.naming.reported_before) != 0 || runs_new_content(agent))
         return REPORT_PROVES_NOTHING;
     const char *name = guard_ask_version_name(agent, version);
     if (name && !version_name_differs(name, reported))
         return REPORT_PROVES_NOTHING;
-    if (!version_name_is_ahead(name ? name : version, reported, agent->sight.app_version))
+    if (!version_name_is_ahead(name ? name : version, reported,
+                               vitals_get_application(&agent->vitals)->app_version))
         return name ? REPORT_IS_OF_PREVIOUS : REPORT_PROVES_NOTHING;
     const char *installed = guard_ask_installed_name(agent);
     return name && installed && version_name_differs(name, installed) ? REPORT_IS_OF_PREVIOUS
@@ -107,12 +108,13 @@ void guard_note_running_binary(struct agent *agent, bool at_once)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct guard_naming *naming = &agent->guard.naming;
-    bool is_calm = agent->guard.progress.answers && agent->owner.life.stage == LIFE_PROVEN &&
+    bool is_calm = agent->vitals.run.answers && agent->owner.life.stage == LIFE_PROVEN &&
                    !agent_node_is_upgrading(agent);
     if (at_once || agent->node.step != STEP_NONE)
         guard_forget_installed_name(agent);
     if (at_once || is_calm)
-        memcpy(naming->reported_before, agent->sight.version, sizeof naming->reported_before);
+        memcpy(naming->reported_before, vitals_get_application(&agent->vitals)->version,
+               sizeof naming->reported_before);
     if (!at_once && (!is_calm || zclock_mono() - trial->looked_ms < LOOK_MS))
         return;
     uint64_t running = fingerprint_running(agent), content = fingerprint_content(agent);

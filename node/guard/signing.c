@@ -62,13 +62,14 @@ static struct height find_block_of_restarted_network(const struct agent *agent)
 static bool has_chain_halted_at_copy(const struct agent *agent)
 {
     const struct guard_signing *s = &agent->guard.signing;
-    enum verdict_chain chain = guard_judge_chain(agent);
-    bool answers = agent->guard.progress.answers;
+    enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
+    bool answers = agent->vitals.run.answers;
     if (agent->instance.suspended)
         return s->has_chain_halted;
-    bool might_have = chain == VERDICT_CHAIN_UNKNOWN && answers && guard_is_node_stalled(agent);
+    bool might_have =
+        chain == VERDICT_CHAIN_UNKNOWN && answers && vitals_is_node_stalled(&agent->vitals);
     if (chain == VERDICT_CHAIN_HALTED || might_have || agent->node.halted)
-        return s->has_chain_halted || guard_chain_height(agent) <= s->copy.point.height + 1;
+        return s->has_chain_halted || vitals_find_head(&agent->vitals) <= s->copy.point.height + 1;
     return s->has_chain_halted && !(answers && chain == VERDICT_CHAIN_MOVES);
 }
 
@@ -78,7 +79,7 @@ static bool has_chain_halted_at_copy(const struct agent *agent)
 static void record_height_while_down(struct agent *agent, bool is_down)
 {
     struct guard_signing *s = &agent->guard.signing;
-    const struct height_report *others = &agent->guard.progress.others;
+    const struct height_report *others = &agent->vitals.course.reports[VITALS_OTHERS];
     if (!is_down || agent->instance.suspended)
         s->down_height = 0;
     else if (s->down_height == 0 && s->was_down && others->heard_ms >= s->read_ms)
@@ -106,10 +107,10 @@ static bool is_node_on_copys_chain_only(const struct agent *agent, const struct 
     char copys[CHAIN_ID_MAX], homes[CHAIN_ID_MAX];
     signing_owner_get_chain_id(&agent->guard.signing.owner, copys);
     signing_owner_get_chain_id(now, homes);
-    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
+    const struct vitals_run *run = &agent->vitals.run;
     return *copys && strcmp(copys, homes) != 0 && !agent->instance.suspended &&
-           !guard_is_node_down(agent, DOWN_PROVEN) && own->answered &&
-           strcmp(own->status.chain_id, copys) == 0;
+           !guard_is_node_proven_down(agent) &&
+           strcmp(run->answers ? run->answer.chain_id : run->foreign_chain, copys) == 0;
 }
 
 /* Takes up the copy for the node's key and chain id, if one of them has changed. No copy is lost by
@@ -188,20 +189,19 @@ static bool return_to_operators_file(struct agent *agent, const json_t *fallback
     bool is_read = signing_state_read(s->path, &file), is_missing = is_read && !file.content;
     bool has_copy = is_read && is_file_put_back(s, &file);
     /* A node that stands has read its state before the operator replaced the file. */
-    const struct guard_progress *progress = &agent->guard.progress;
     bool is_replaced = is_read && signing_is_lower(file.point, s->copy.point) &&
-                       progress->answers && guard_is_node_stalled(agent);
+                       agent->vitals.run.answers && vitals_is_node_stalled(&agent->vitals);
     /* The state that the node has read is in its way only if it lies beyond the latest block. Any
      * other node can vote, although it does not while the chain rests. A height from before its
      * start can be of a network that has restarted since. */
-    bool can_vote = progress->height > 0 && s->copy.point.height <= progress->height &&
-                    progress->shown_ms > agent->alarm.node_started_ms;
+    bool can_vote = vitals_get_height(&agent->vitals) > 0 &&
+                    s->copy.point.height <= vitals_get_height(&agent->vitals) &&
+                    agent->vitals.run.answered_ms != 0;
     signing_state_clear(&file);
     if ((has_copy || is_missing) &&
         !signing_state_write(s->path, has_copy && s->replaced ? s->replaced : fallback, fault))
         return false;
-    s->needs_restart =
-        (has_copy || is_replaced) && !can_vote && !guard_is_node_down(agent, DOWN_PROVEN);
+    s->needs_restart = (has_copy || is_replaced) && !can_vote && !guard_is_node_proven_down(agent);
     guard_drop_signing_copy(agent);
     return true;
 }
@@ -226,13 +226,13 @@ static void reset_after_network_restart(struct agent *agent, struct height block
 static bool is_implausible_height(const struct agent *agent, struct signing_point point)
 {
     const struct guard_signing *s = &agent->guard.signing;
-    const struct dated_block *latest = &agent->alarm.latest;
+    const struct dated_block *latest = &agent->vitals.course.head;
     bool is_chain_seen = !agent->instance.suspended &&
                          source_is_block_recent(latest->time, agent_now(), agent_pace_ms(agent));
     uint64_t margin = is_chain_seen ? NEAR_BLOCKS : FAR_BLOCKS;
     return (s->copy.content || is_chain_seen) && point.height > s->copy.point.height + margin &&
            point.height > latest->height + margin &&
-           point.height > guard_chain_height(agent) + margin;
+           point.height > vitals_find_head(&agent->vitals) + margin;
 }
 
 /* Records whether the agent has seen the node's latest run. It has not if the file has risen while
@@ -290,11 +290,11 @@ void guard_poll_signing_state(struct agent *agent, bool at_once)
         s->copy.content ? find_block_of_restarted_network(agent) : HEIGHT_NONE;
     if (restarted.n > 0)
         reset_after_network_restart(agent, restarted);
-    if (agent->guard.progress.answers && agent->node.step == STEP_NONE &&
-        agent->guard.progress.rose_ms > s->read_ms + READ_MS / 2)
+    if (agent->vitals.run.answers && agent->node.step == STEP_NONE &&
+        agent->vitals.run.rose_ms > s->read_ms + READ_MS / 2)
         s->was_stopped = false; /* someone else has started it */
-    bool is_down = guard_is_node_down(agent, DOWN_PROVEN), had_halted = s->has_chain_halted;
-    bool is_due = at_once || is_down != s->was_down || !agent->guard.progress.answers ||
+    bool is_down = guard_is_node_proven_down(agent), had_halted = s->has_chain_halted;
+    bool is_due = at_once || is_down != s->was_down || !agent->vitals.run.answers ||
                   agent->instance.suspended || s->read_ms == 0 ||
                   zclock_mono() - s->read_ms >= READ_MS;
     record_height_while_down(agent, is_down);
@@ -317,7 +317,7 @@ void guard_close_signing(struct agent *agent)
     /* The node might have stopped with the agent. */
     struct guard_signing *s = &agent->guard.signing;
     if (s->path &&
-        (update_copy_from_file(agent, guard_is_node_down(agent, DOWN_PROVEN)) || s->raised_ms != 0))
+        (update_copy_from_file(agent, guard_is_node_proven_down(agent)) || s->raised_ms != 0))
         guard_save_signing_copy(agent);
     guard_forget_restoration(s);
     signing_state_clear(&s->copy);
@@ -328,7 +328,7 @@ void guard_close_signing(struct agent *agent)
 struct signing_facts guard_gather_signing_facts(struct agent *agent)
 {
     struct guard_signing *s = &agent->guard.signing;
-    const struct height_report *others = &agent->guard.progress.others;
+    const struct height_report *others = &agent->vitals.course.reports[VITALS_OTHERS];
     struct signing_state file;
     locate_signing_file(agent);
     guard_poll_signing_state(agent, true);
@@ -394,23 +394,12 @@ bool guard_reset_signing_state(struct agent *agent, struct fault *fault)
     return return_to_operators_file(agent, NULL, fault);
 }
 
-/* Returns whether nothing has come of the previous start: no answer, no exit and no stop. A node
- * that is started again and again must not count as just started for ever. */
-static bool is_start_repeated(const struct agent *agent)
-{
-    int64_t started_ms = agent->alarm.node_started_ms;
-    return started_ms != 0 && agent->guard.progress.shown_ms < started_ms &&
-           !agent->guard.signing.was_stopped && !*agent->node.trouble;
-}
-
 void guard_note_start(void *owner)
 {
     struct agent *agent = owner;
     struct guard_signing *s = &agent->guard.signing;
     bool has_changed = s->is_final || s->needs_restart;
     guard_note_key_start(agent);
-    if (!is_start_repeated(agent))
-        agent->alarm.node_started_ms = zclock_mono();
     s->was_running = s->has_seen_last_run = true;
     s->is_final = s->needs_restart = s->was_stopped = s->is_owner_current = false;
     s->down_height = 0;

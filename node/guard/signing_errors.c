@@ -48,7 +48,6 @@ static void read_stretch(struct guard_signing_errors *errors, uint64_t height)
 void guard_poll_signing_errors(struct agent *agent)
 {
     struct guard_signing_errors *errors = &agent->guard.signing_errors;
-    const struct guard_progress *progress = &agent->guard.progress;
     if (!settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) || agent_is_follower(agent))
         return;
     if (!errors->log.settings)
@@ -61,13 +60,13 @@ void guard_poll_signing_errors(struct agent *agent)
     /* Both searches of systemd's journal use one file. */
     if (node_log_is_reading(&errors->log) || node_log_is_reading(&agent->guard.cause.log))
         return;
-    if (!progress->answers || progress->catches_up)
+    if (!agent->vitals.run.answers || agent->vitals.run.answer.is_catching_up)
         errors->height = 0;
-    else if (errors->height == 0 || progress->height < errors->height)
-        begin_stretch(errors, progress->height);
-    else if (progress->height >= errors->height + STRETCH_BLOCKS &&
+    else if (errors->height == 0 || vitals_get_height(&agent->vitals) < errors->height)
+        begin_stretch(errors, vitals_get_height(&agent->vitals));
+    else if (vitals_get_height(&agent->vitals) >= errors->height + STRETCH_BLOCKS &&
              zclock_mono() - errors->since_ms >= STRETCH_MS)
-        read_stretch(errors, progress->height);
+        read_stretch(errors, vitals_get_height(&agent->vitals));
 }
 
 const char *guard_find_signing_error(const struct agent *agent)

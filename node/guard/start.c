@@ -103,7 +103,7 @@ static bool delay_start_if_too_early(struct agent *agent)
     struct agent_node *node = &agent->node;
     int64_t now_ms = zclock_mono(), ms;
     uint64_t blocks = guard_count_early_blocks(agent, &ms);
-    bool has_run_since = agent->guard.progress.rose_ms > node->early_wait.since_ms;
+    bool has_run_since = agent->vitals.course.rose_ms > node->early_wait.since_ms;
     if (blocks != node->early_wait.blocks || has_run_since) {
         node->early_wait.blocks = blocks;
         node->early_wait.since_ms = now_ms;
@@ -177,6 +177,6 @@ bool guard_awaits_signing_choice(const struct agent *agent)
     enum start_answer answer = agent->guard.answer;
     return (answer == START_NOT_BELOW_COPY || answer == START_NOT_BELOW_HALT) &&
            (agent->instance.suspended
-                ? guard_is_node_down(agent, DOWN_PROVEN)
-                : !agent->guard.progress.answers && !agent_is_in_maintenance(agent));
+                ? guard_is_node_proven_down(agent)
+                : !agent->vitals.run.answers && !agent_is_in_maintenance(agent));
 }

@@ -10,6 +10,7 @@
 #include "node/home/data_watch.h"
 #include "node/home/databases.h"
 #include "node/home/places.h"
+#include "node/vitals/writer.h"
 
 #define EXIT_MS 10000    /* a command that stops the node can return before it has exited */
 #define ALERT_MS 5000    /* from a verdict until its alert is queued */
@@ -30,7 +31,6 @@ struct stopped_signs {
 
 struct stopped_watch {
     struct stopped_signs signs;
-    uint64_t ticket;
     struct data_watch data;
     struct unit_watch *units;
     json_t *old_units;
@@ -43,7 +43,7 @@ static bool is_down_for_driver(const struct agent *agent)
 {
     if (runtime_traits(agent->runtime)->is_parent)
         return runtime_pid(agent->runtime) == 0;
-    return runtime_health(agent->runtime) == RUNTIME_DOWN;
+    return agent->vitals.process.state == VITALS_PROCESS_DOWN;
 }
 
 /* Returns whether the host has booted since `pause --until-boot`, which ends that maintenance. */
@@ -79,21 +79,23 @@ static bool is_stop_expected(const struct agent *agent)
 
 /* --- the signs --- */
 
-/* Notes whether this very node has answered. While a spare signs, chain.node can lead to that. */
-static void on_status_answered(void *owner, const struct rpc_answer *answer)
+/* Notes whether this very node answers. While a spare signs, chain.node can lead to that. */
+static void follow_answers(struct agent *agent, struct stopped_signs *signs)
 {
-    struct agent *agent = owner;
-    struct stopped_watch *watch = agent->guard.stopped;
-    struct reply_status status;
-    struct fault ignored;
-    bool answers = answer->outcome == RPC_OK && reply_status(answer->result, &status, &ignored) &&
-                   strcmp(status.chain_id, agent->self.chain_id) == 0 &&
-                   agent_is_own_validator(agent, status.address) &&
+    const struct vitals_run *run = &agent->vitals.run;
+    bool answers = run->answers && strcmp(run->answer.chain_id, agent->self.chain_id) == 0 &&
+                   agent_is_own_validator(agent, run->answer.address) &&
                    !(guard_signs_elsewhere(agent) && key_is_answer_foreign(agent));
-    watch->ticket = 0;
-    if (watch->signs.answers && !answers) /* the rises so far were from before its exit */
-        watch->signs.rose_ms = watch->signs.rose_before_ms = 0;
-    watch->signs.answers = answers;
+    if (signs->answers && !answers) /* the rises so far were from before its exit */
+        signs->rose_ms = signs->rose_before_ms = 0;
+    signs->answers = answers;
+    writer_ask_status(agent);
+}
+
+/* Returns whether the node has answered up to its stop, and no question has ended since. */
+static bool might_still_answer(const struct vitals_run *run)
+{
+    return run->answers || (run->heard_ms != 0 && run->silence == VITALS_SILENCE_NONE);
 }
 
 static void follow_signing_state(struct stopped_signs *signs, const char *path, int64_t now_ms)
@@ -137,11 +139,11 @@ static void look_at_node(struct agent *agent, int64_t now_ms)
     struct stopped_watch *watch = agent->guard.stopped;
     struct stopped_signs *signs = &watch->signs;
     if (signs->since_ms == 0)
-        *signs = (struct stopped_signs){.since_ms = now_ms,
-                                        .answers = agent_get_own_node(agent)->answers,
-                                        .verdict = STOPPED_EXITING};
-    if (watch->ticket == 0)
-        watch->ticket = rpc_call(agent->rpc, "status", NULL, 0, on_status_answered, agent);
+        *signs = (struct stopped_signs){.since_ms = now_ms, .verdict = STOPPED_EXITING};
+    follow_answers(agent, signs);
+    if (!agent->vitals.run.answers && might_still_answer(&agent->vitals.run) &&
+        now_ms - signs->since_ms < EXIT_MS)
+        return;
     if (agent->guard.key.state_path)
         follow_signing_state(signs, agent->guard.key.state_path, now_ms);
     int pid = find_process(agent, shows_running_node(signs, now_ms));
@@ -155,15 +157,6 @@ static void look_at_node(struct agent *agent, int64_t now_ms)
     signs->verdict = verdict;
     signs->verdict_ms = now_ms;
     agent->log.urgent += verdict == STOPPED_RUNS;
-}
-
-static void forget_signs(struct agent *agent)
-{
-    struct stopped_watch *watch = agent->guard.stopped;
-    if (watch->ticket != 0)
-        rpc_cancel(agent->rpc, watch->ticket);
-    watch->ticket = 0;
-    watch->signs = (struct stopped_signs){.since_ms = 0};
 }
 
 /* --- the old units --- */
@@ -189,12 +182,12 @@ void stopped_poll(struct agent *agent)
     const char *home = place_home(agent->settings);
     if (home && agent->runtime)
         data_watch_poll(&agent->guard.stopped->data, home, runtime_pid(agent->runtime),
-                        agent_get_own_node(agent)->answers);
+                        agent->vitals.run.answers);
     look_at_old_units(agent, zclock_mono());
     if (is_stop_expected(agent))
         look_at_node(agent, zclock_mono());
     else
-        forget_signs(agent);
+        agent->guard.stopped->signs = (struct stopped_signs){.since_ms = 0};
 }
 
 enum stopped_verdict stopped_get_verdict(const struct agent *agent)
@@ -202,7 +195,7 @@ enum stopped_verdict stopped_get_verdict(const struct agent *agent)
     if (!is_stop_expected(agent))
         return STOPPED_NOT_EXPECTED;
     if (agent->guard.stopped->signs.since_ms == 0) /* the stop has ended since the latest poll */
-        return agent_get_own_node(agent)->answers ? STOPPED_EXITING : STOPPED_SEEN;
+        return might_still_answer(&agent->vitals.run) ? STOPPED_EXITING : STOPPED_SEEN;
     return agent->guard.stopped->signs.verdict;
 }
 
@@ -247,7 +240,6 @@ void stopped_close(struct agent *agent)
     struct stopped_watch *watch = agent->guard.stopped;
     if (!watch)
         return;
-    forget_signs(agent);
     unit_watch_destroy(&watch->units);
     json_decref(watch->old_units);
     free(watch);

@@ -7,7 +7,6 @@
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/guard/refresh.h"
-#include "node/guard/witness.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
@@ -30,7 +29,7 @@
  * usual pace. */
 static uint64_t find_unseen_upgrade(const struct agent *agent)
 {
-    uint64_t unseen = agent->guard.trial.unseen, seen = guard_chain_height(agent);
+    uint64_t unseen = agent->guard.trial.unseen, seen = vitals_find_head(&agent->vitals);
     const char *home = place_home(agent->settings);
     if (agent->guard.needed.height > 0)
         return agent->guard.needed.height;
@@ -45,7 +44,7 @@ bool guard_has_reached_upgrade(const struct agent *agent)
     uint64_t height = agent->guard.trial.record.last_height;
     if (agent->guard.needed.height > 0)
         return true;
-    return height > 0 && (guard_chain_height(agent) + 1 >= height || agent->node.halted ||
+    return height > 0 && (vitals_find_head(&agent->vitals) + 1 >= height || agent->node.halted ||
                           find_unseen_upgrade(agent) == height);
 }
 
@@ -76,6 +75,12 @@ static void reset_evidence(struct agent *agent)
     trial->verdict = VERDICT_OPEN;
 }
 
+void guard_note_exit(struct agent *agent)
+{
+    if (guard_is_on_trial(agent) && !agent->guard.cause.signer.has_caused_exit)
+        reset_evidence(agent);
+}
+
 void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -90,7 +95,6 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
-    agent->sight.is_version_current = false;
     /* A turn asks for its start again and again while a node is silent. */
     if (step != STEP_START || agent->owner.life.stage == LIFE_FINAL)
         reset_evidence(agent);
@@ -128,7 +132,7 @@ static void track_upgrade_height(struct agent *agent)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct chain_facts *facts = agent_facts(agent);
-    uint64_t own = agent->guard.progress.height, height = record->last_height;
+    uint64_t own = vitals_get_height(&agent->vitals), height = record->last_height;
     if (own == 0 && record->was_upgrade_due)
         return; /* the node has not answered since the agent's start */
     uint64_t planned =
@@ -209,7 +213,7 @@ static void look_for_upgrade(struct agent *agent)
         home ? upgrade_info_read_plan(home) : (struct height_plan){.height = 0};
     uint64_t lag = (uint64_t)(EARLY_MS / agent_pace_ms(agent));
     const struct era_signs signs = {
-        .head = guard_chain_height(agent),
+        .head = vitals_find_head(&agent->vitals),
         .switching = life->stage == LIFE_FINAL ? life->upgrade.height : 0,
         .signalled = agent_find_signalled_height(agent),
         .asked = asked.height,
@@ -262,37 +266,37 @@ static bool is_version_untried(const struct agent *agent)
 {
     return agent_is_ready(agent) && !view_empty_blocks(agent_view(agent)) &&
            has_other_version(agent) &&
-           guard_find_executed_height(agent) <= agent->queries.node_since.n;
+           vitals_find_executed_height(&agent->vitals) <= agent->vitals.run.first_height;
 }
 
 /* Collects what is observed of the node and the chain now, for the verdict on the version. */
 static struct verdict_sight gather_verdict_facts(struct agent *agent, const struct coord_node *node)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool answers = node->reachable && progress->answers;
+    bool answers = node->reachable && agent->vitals.run.answers;
     bool is_paused = guard_is_validator_paused(agent);
     bool is_follower = agent_is_follower(agent);
     bool has_failed_alone = answers && guard_has_failed_alone(agent);
-    bool is_behind = guard_is_left_behind(agent) || (is_follower && guard_is_far_behind(agent)) ||
-                     has_failed_alone || guard_is_behind_resting_chain(agent);
+    bool is_behind = vitals_is_left_behind(&agent->vitals) ||
+                     (is_follower && vitals_is_far_behind(&agent->vitals)) || has_failed_alone ||
+                     guard_is_behind_resting_chain(agent);
     return (struct verdict_sight){
         .now = {stall_read_awake_ms()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
-        .chain = guard_judge_chain(agent),
+        .chain = vitals_judge_chain(&agent->vitals),
         .unseen = guard_awaits_sources(agent) ? 0 : guard_count_unseen_misses(agent),
-        .is_signing_state_rising = guard_is_signing_state_rising(agent),
-        .is_signing_state_gaining = guard_is_signing_state_gaining(agent),
+        .is_signing_state_rising = vitals_is_signing_state_rising(&agent->vitals),
+        .is_signing_state_gaining = vitals_is_signing_state_gaining(&agent->vitals),
         .has_signed = guard_has_signed_since_start(agent),
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
-        .height = progress->height,
+        .height = vitals_get_height(&agent->vitals),
         .works = !trial->evidence.has_opened && !guard_has_signed_since_start(agent) &&
-                 !guard_is_signer_away(agent) &&
+                 !vitals_is_signer_away(&agent->vitals) &&
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
-        .has_wrong_hash = agent->guard.cause.line.kind == FAILURE_WRONG_HASH,
-        .has_logged_failure = agent->guard.cause.line.kind != FAILURE_NONE,
+        .has_wrong_hash = vitals_get_failure_kind(&agent->vitals) == FAILURE_WRONG_HASH,
+        .has_logged_failure = vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE,
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
         .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),
         .others_sign = settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON),
@@ -306,11 +310,11 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
 static void record_failure_reason(struct agent *agent, enum verdict verdict)
 {
     const struct guard_trial *trial = &agent->guard.trial;
-    const struct failure_line *cause = &agent->guard.cause.line;
+    const struct failure_line *cause = &vitals_get_failure(&agent->vitals)->line;
     char text[RUNTIME_TEXT_MAX];
     size_t room = sizeof text;
     struct node_words words = {.cause = cause->cause};
-    bool lacks_signer = verdict != VERDICT_WRONG_HASH && guard_is_signer_away(agent);
+    bool lacks_signer = verdict != VERDICT_WRONG_HASH && vitals_is_signer_away(&agent->vitals);
     if (lacks_signer)
         text_fit(text, room, "its remote signer was away %s, so the version could not be tried",
                  verdict == VERDICT_OVER_BUDGET ? "until the budget of missed blocks was used up"
@@ -340,7 +344,7 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
                  agent_is_follower(agent) ? "the node took no blocks"
                                           : "the validator signed nothing");
     if (lacks_signer)
-        words = node_words_quote(agent->guard.cause.signer.line);
+        words = node_words_quote(vitals_get_complaint(&agent->vitals)->line);
     else if (!cause->is_measured)
         memcpy(words.quote, cause->text, sizeof words.quote);
     last_words_set_failure(agent, text, &words);
@@ -378,7 +382,7 @@ static bool does_step_wait_for_room(const struct agent *agent)
 /* Returns whether the node shows no sign that it runs, and so needs the step. */
 static bool does_node_need_step(const struct agent *agent, const struct verdict_sight *sight)
 {
-    return !sight->answers && !sight->works && runtime_health(agent->runtime) != RUNTIME_UP;
+    return !sight->answers && !sight->works && agent->vitals.process.state != VITALS_PROCESS_UP;
 }
 
 /* Returns whether the version on trial might be converting data that no backup could bring back:
@@ -386,21 +390,16 @@ static bool does_node_need_step(const struct agent *agent, const struct verdict_
 static bool may_migrate_without_backup(const struct agent *agent, const struct verdict_sight *sight)
 {
     return sight->works && !sight->answers && !sight->has_backup && has_other_version(agent) &&
-           runtime_health(agent->runtime) != RUNTIME_DOWN && !guard_is_crashing(agent) &&
-           place_home(agent->settings);
+           agent->vitals.process.state != VITALS_PROCESS_DOWN &&
+           !vitals_is_crashing(&agent->vitals) && place_home(agent->settings);
 }
 
-/* Returns the verdict on the version on trial. The evidence starts again whenever the node has
- * exited, but not for want of its signer: limits.trial has to end such a trial. */
 static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct verdict_account account = trial->record.account;
     if (!has_other_version(agent)) /* a plain restart has no budget and no share to keep */
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
-    if (trial->falls != agent->node.falls && !agent->guard.cause.signer.has_caused_exit)
-        reset_evidence(agent);
-    trial->falls = agent->node.falls;
     return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
 }
 
@@ -487,11 +486,13 @@ uint64_t guard_find_proof_height(const struct agent *agent)
  * away. */
 static bool rests_after_upgrade(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
-    uint64_t executed = agent->sight.applied;
-    return own->answers && !own->catching_up && executed > agent->owner.life.upgrade.height &&
-           executed >= guard_chain_height(agent) && agent->guard.cause.line.kind == FAILURE_NONE &&
-           guard_is_node_resting(agent) && agent->guard.progress.peers.height <= executed + 1 &&
+    uint64_t executed = vitals_get_application(&agent->vitals)->applied;
+    return agent->vitals.run.answers && !agent->vitals.run.answer.is_catching_up &&
+           executed > agent->owner.life.upgrade.height &&
+           executed >= vitals_find_head(&agent->vitals) &&
+           vitals_get_failure_kind(&agent->vitals) == FAILURE_NONE &&
+           vitals_is_node_resting(&agent->vitals) &&
+           agent->vitals.course.reports[VITALS_PEERS].height <= executed + 1 &&
            pace_measure(agent).idle_ms >= PACE_REST_MS;
 }
 
@@ -501,14 +502,14 @@ static bool has_upgrade_passed(const struct agent *agent)
 {
     uint64_t proof_height = agent->guard.trial.proof_height;
     const struct view *view = agent_view(agent);
-    const struct feed_own *own = agent_get_own_node(agent);
     if (place_signed_height(place_home(agent->settings)) >= proof_height ||
         rests_after_upgrade(agent))
         return true;
-    if (!agent_is_ready(agent) || !own->answers || own->catching_up || own->latest.n < proof_height)
+    if (!agent_is_ready(agent) || !agent->vitals.run.answers ||
+        agent->vitals.run.answer.is_catching_up || vitals_get_height(&agent->vitals) < proof_height)
         return false;
     return agent_in_set(agent) ? view_signed(view, agent->core.self, view_head(view))
-                               : own->latest.n + LAG_MAX >= view_head(view).n;
+                               : vitals_get_height(&agent->vitals) + LAG_MAX >= view_head(view).n;
 }
 
 /* It has no budget, as nothing can return, and can migrate until it has taken a block after the
@@ -517,28 +518,29 @@ enum verdict guard_judge_upgrade(struct agent *agent, bool runs)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct verdict_account account = {.budget = VERDICT_NO_BUDGET};
-    const struct feed_own *own = agent_get_own_node(agent);
     if (has_upgrade_passed(agent))
         return VERDICT_PASSED;
     if (!runs)
         return VERDICT_OPEN;
-    bool has_migrated = own->answers && own->latest.n > agent->owner.life.upgrade.height;
-    bool is_behind = guard_is_left_behind(agent);
+    bool has_migrated = agent->vitals.run.answers &&
+                        vitals_get_height(&agent->vitals) > agent->owner.life.upgrade.height;
+    bool is_behind = vitals_is_left_behind(&agent->vitals);
     const struct verdict_sight sight = {
         .now = {stall_read_awake_ms()},
         .limit_ms = settings_ms(agent->settings, SETTING_LIMITS_TRIAL),
         .chain = agent_silent_ms(agent, HALTED_MS) == 0 || is_behind ? VERDICT_CHAIN_MOVES
                                                                      : VERDICT_CHAIN_HALTED,
         .answers = has_migrated,
-        .is_in_sync = own->answers && !own->catching_up && !is_behind &&
-                      own->latest.n + LAG_MAX >= feed_head(agent->feed).n,
-        .height = own->latest.n,
+        .is_in_sync = agent->vitals.run.answers && !agent->vitals.run.answer.is_catching_up &&
+                      !is_behind &&
+                      vitals_get_height(&agent->vitals) + LAG_MAX >= agent->vitals.facts.feed.head,
+        .height = vitals_get_height(&agent->vitals),
         .works =
             !has_migrated && node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                                      place_home(agent->settings)),
         .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
     /* a signature would have passed it */
-    if (sight.is_in_set && own->latest.n > trial->evidence.height)
+    if (sight.is_in_set && vitals_get_height(&agent->vitals) > trial->evidence.height)
         verdict_count_block(&account, &trial->evidence, false);
     enum verdict verdict = verdict_judge(&account, &trial->evidence, &sight);
     trial->verdict = verdict_has_failed(verdict) ? verdict : VERDICT_OPEN;

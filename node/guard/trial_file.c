@@ -171,12 +171,13 @@ static json_t *build_trial_json(const struct agent *agent)
         (json_int_t)record->jailed_until.ms, "switched", life->has_switched, "steady_share",
         (int)account->steady_share, "given_up_at", json_number(record->given_up_at.n), "started",
         life->has_started, "upgrade_due", record->was_upgrade_due, "unrestored",
-        record->is_unrestored, "patched_at", json_number(agent->witnesses.patched_at), "ran_before",
-        json_fingerprint(record->ran_before), "switched_to", json_fingerprint(record->switched_to),
-        "way_back", build_way_back_json(&life->way_back), "failure_past", record->is_failure_past,
-        "upgrade", build_upgrade_json(life), "seen", build_seen_json(&life->seen),
-        "replaced_content", json_fingerprint(life->replaced_content), "genesis_chain",
-        json_fingerprint(record->genesis_chain), "block_ms", (json_int_t)record->block_ms);
+        record->is_unrestored, "patched_at", json_number(agent->guard.trial.patched_at),
+        "ran_before", json_fingerprint(record->ran_before), "switched_to",
+        json_fingerprint(record->switched_to), "way_back", build_way_back_json(&life->way_back),
+        "failure_past", record->is_failure_past, "upgrade", build_upgrade_json(life), "seen",
+        build_seen_json(&life->seen), "replaced_content", json_fingerprint(life->replaced_content),
+        "genesis_chain", json_fingerprint(record->genesis_chain), "block_ms",
+        (json_int_t)record->block_ms);
 }
 
 enum life_stage stored_read_life_stage(const char *dir)
@@ -198,7 +199,7 @@ void guard_load_trial(struct agent *agent)
     if (!json_object_get(kept, "upgrade"))
         load_earlier_upgrade(agent_dir(agent), &agent->owner.life);
     parse_trial_record(kept, &trial->record);
-    agent->witnesses.patched_at = (uint64_t)in_number(kept, "patched_at");
+    agent->guard.trial.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
     json_decref(kept);
 }

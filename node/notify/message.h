@@ -32,6 +32,17 @@
 
 enum message_level { MESSAGE_INFO, MESSAGE_WARNING, MESSAGE_ERROR, MESSAGE_CRITICAL };
 
+/* How a concern continues one from an earlier list (node/status/concern_keep.h). */
+struct concern_sequel {
+    uint32_t continued_kinds; /* a bit for each kind whose open alert it takes over */
+    bool needs_predecessor;   /* it is listed only if its case was */
+    /* It gets this level, stage and delay once it has been listed for so long, or has had that
+     * level. */
+    enum message_level risen_level;
+    uint32_t risen_stage;
+    int64_t rises_after_ms, risen_settle_ms;
+};
+
 /* A problem that the operator should know about now (node/status/concern.h). */
 struct concern {
     struct problem problem;
@@ -41,6 +52,7 @@ struct concern {
     enum problem_code case_of;
     enum message_kind kind;
     char about[PROBLEM_ABOUT_MAX];
+    struct concern_sequel sequel;
     bool is_recovering; /* fixed, but this validator does not sign yet */
     bool is_earlier;    /* seen by a previous agent, and nothing is known since */
     bool is_outage;     /* the node or the validator does not do its job */

@@ -67,6 +67,7 @@ set(pages
     README.md
     coord/UPGRADE.md
     coord/DIAGNOSIS.md
+    coord/VITALS.md
     coord/GROUP.md
     coord/HOST.md
     coord/OPEN.md

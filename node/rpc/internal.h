@@ -74,6 +74,8 @@ struct call {
     bool is_urgent;    /* a transaction, which waits for no pace */
     struct rpc_needs needs;
     struct subject subject;
+    enum rpc_topic topic;
+    uint64_t mark; /* of its latest try at the own node */
     int64_t made_ms;
     uint32_t lags;         /* tries that met a node which had not reached the height */
     int64_t not_before_ms; /* after such a try */
@@ -99,6 +101,7 @@ struct rpc {
     zlistx_t *riders;            /* calls that get the answer of a different one */
     struct shared_result shared[SHARED_MAX]; /* the newest first */
     uint64_t last_ticket;
+    struct rpc_listener listener;
     bool answering; /* within an rpc_done() */
 };
 

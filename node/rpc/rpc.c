@@ -148,6 +148,8 @@ static void begin_call(struct rpc *rpc, struct call *call, uint32_t endpoint)
     };
     call->is_first_try = call->sent_us == 0;
     call->sent_us = zclock_usecs();
+    if (call->wanted == 0 && rpc->listener.asked)
+        call->mark = rpc->listener.asked(rpc->listener.owner, call->topic);
     pace_record_sent(&rpc->endpoints[endpoint].pace, call->sent_us);
     call->transfer = rpc_http_send(rpc->http, &request, call);
 }
@@ -265,6 +267,22 @@ void rpc_allow_large_blocks(struct rpc *rpc)
     rpc->allows_large_blocks = true;
 }
 
+void rpc_listen_to_own_node(struct rpc *rpc, struct rpc_listener listener)
+{
+    rpc->listener = listener;
+}
+
+static enum rpc_topic find_topic(const struct call *call)
+{
+    if (call->is_head)
+        return RPC_TOPIC_STATUS;
+    if (strcmp(call->method, "block") == 0 && call->subject.height == 0)
+        return RPC_TOPIC_LATEST_BLOCK;
+    if (strcmp(call->method, "abci_info") == 0)
+        return RPC_TOPIC_APPLICATION;
+    return strcmp(call->method, "consensus_state") == 0 ? RPC_TOPIC_VOTES : RPC_TOPIC_OTHER;
+}
+
 /* Returns a call for the same head as this one that has not left yet, or NULL. Its answer is as
  * fresh as one of its own would be. */
 static const struct call *find_carrier(const struct rpc *rpc, const struct call *call)
@@ -300,6 +318,7 @@ uint64_t rpc_call_with(struct rpc *rpc, const char *method, json_t *params, uint
     if (call->is_head && zclock_mono() < rpc->endpoints[endpoint].head_until_ms)
         call->head = rpc->endpoints[endpoint].head;
     write_call(rpc, call, call->is_head ? heads[call->head] : method, params);
+    call->topic = find_topic(call);
     call->done = done;
     call->owner = owner;
     call->is_urgent = strncmp(method, "broadcast_", strlen("broadcast_")) == 0;
@@ -378,10 +397,17 @@ void rpc_cancel(struct rpc *rpc, uint64_t ticket)
     drop_if_unwanted(rpc, ticket);
 }
 
-/* Tells the owner, and then those of the riders. The call is in no list any more. */
-static void answer_call(struct rpc *rpc, struct call *call, const struct rpc_answer *answer)
+/* Tells the listener, the owner, and then those of the riders. The call is in no list any more. */
+static void answer_call(struct rpc *rpc, struct call *call, const struct rpc_answer *outcome)
 {
+    struct rpc_answer marked = *outcome;
+    const struct rpc_answer *answer = &marked;
     rpc->answering = true;
+    if (call->mark != 0) {
+        marked.mark = call->mark;
+        marked.sent_ms = call->sent_us / 1000;
+        rpc->listener.answered(rpc->listener.owner, call->topic, answer);
+    }
     if (call->done != NULL)
         call->done(call->owner, answer);
     for (struct call *rider; (rider = find_rider(rpc, call->ticket)) != NULL;) {

@@ -91,6 +91,9 @@ struct rpc_answer {
     /* one line to be shown: URL, method and what went wrong; "" when nothing did */
     const char *text;
     int64_t age_ms; /* of a result that an earlier call has fetched (spare.h); otherwise 0 */
+    /* These are of the last try at the own node, if someone listens to that; otherwise 0. */
+    uint64_t mark;
+    int64_t sent_ms;
 };
 
 /* May call and cancel, but not destroy. */
@@ -107,6 +110,27 @@ void rpc_destroy(struct rpc **rpc);
 /* Lets a "block" take as much memory as the largest one needs that fits into reply_max. This is for commands: on the chains that have such
  * blocks, the agent reads no transactions. */
 void rpc_allow_large_blocks(struct rpc *rpc);
+
+/* What a call asks a node about itself. */
+enum rpc_topic {
+    RPC_TOPIC_OTHER,
+    RPC_TOPIC_STATUS,
+    RPC_TOPIC_LATEST_BLOCK,
+    RPC_TOPIC_APPLICATION,
+    RPC_TOPIC_VOTES,
+};
+
+/* Someone who hears all calls to the first endpoint. Neither function may cancel a call, and
+ * asked() may not make one. */
+struct rpc_listener {
+    /* A try is sent. It returns the mark that the answer brings back. */
+    uint64_t (*asked)(void *owner, enum rpc_topic topic);
+    /* A call that names this endpoint has ended. Its owner hears that next. */
+    void (*answered)(void *owner, enum rpc_topic topic, const struct rpc_answer *answer);
+    void *owner;
+};
+
+void rpc_listen_to_own_node(struct rpc *rpc, struct rpc_listener listener);
 
 uint32_t rpc_endpoint_count(const struct rpc *rpc);
 /* without user and password */

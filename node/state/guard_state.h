@@ -8,7 +8,6 @@
 #include "coord/era.h"
 #include "coord/key_check.h"
 #include "coord/key_history.h"
-#include "coord/signing_pace.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
 #include "node/driver/node_log.h"
@@ -16,37 +15,12 @@
 #include "node/home/signing_state.h"
 #include "node/runtime/node_progress.h"
 #include "node/home/cosmovisor.h"
+#include "node/state/loaded.h"
 
 struct agent;
 
 #define GUARD_FAILED_MAX 8
 #define GUARD_HASH_MAX 64
-
-/* The height that someone else reports. */
-struct height_report {
-    uint64_t height;
-    int64_t heard_ms; /* 0: never */
-    int64_t since_ms; /* when it reached this height */
-    bool has_risen;   /* it got there by rising */
-};
-
-/* Whether the node's height rises, compared with the heights that others report. */
-struct guard_progress {
-    bool answers, catches_up;
-    bool was_closed;   /* its port can have been closed since its latest answer */
-    uint64_t height;   /* the latest that the node has shown */
-    int64_t height_ms; /* when it first showed that height */
-    int64_t shown_ms;  /* when it last showed that height */
-    int64_t rose_ms;   /* when it last rose; 0: it has not since the node's start */
-    struct height_report peers, others; /* the node's peers; the nodes of chain.others */
-    uint64_t peers_ticket, others_ticket;
-    int64_t asked_ms;
-    /* since when the node has left the question about its peers open; or 0 */
-    int64_t unanswered_ms;
-    int64_t idle_ms;   /* how long its config.toml lets the chain wait for transactions */
-    int64_t config_ms; /* when that was read */
-    int64_t awake_ms;  /* of the first poll */
-};
 
 /* The signing errors in the node's log, counted by stretches of blocks. */
 struct guard_signing_errors {
@@ -63,41 +37,30 @@ struct guard_signing_errors {
  * counts. */
 enum exit_search { EXIT_NOT_ASKED, EXIT_ASKED, EXIT_BEING_READ, EXIT_READ };
 
-/* The round in which the node shows its validator's vote. All zero: it shows none. */
-struct own_vote {
-    int64_t height, round;
-};
-
 /* What the node's log says about its remote signer. */
 struct guard_remote_signer {
-    char line[NODE_QUOTE_MAX]; /* the latest that says that it is away; "": none counts */
-    int64_t seen_ms;           /* when that was read */
-    bool is_line_new;          /* it has explained no exit yet */
-    bool is_in_search;         /* the present search of the log has met such a line */
-    uint32_t connections;      /* of the signer, since the node's latest block or start */
-    /* The validator's own vote when the present search began, and when the complaint did. */
-    struct own_vote vote, vote_at_complaint;
+    bool is_line_new;     /* the latest complaint has explained no exit yet */
+    bool is_in_search;    /* the present search of the log has met one */
+    uint32_t connections; /* of the signer, since the node's latest block or start */
+    int64_t search_ms, previous_search_ms; /* when the two latest searches began */
     enum exit_search search;
     bool has_caused_exit; /* the latest exit or failed start; a hit of key_check.c counts too */
 };
 
-/* Why the node does not work. The cause stays until the node's height rises, a different version is
- * installed, or its log shows that a later run has fared differently. */
+/* The search for why the node does not work. The vitals have the failure that it has found. */
 struct guard_cause {
-    struct failure_line line;
     struct failure_line rejection;    /* of a proposed block; it is no failure of this node */
-    uint64_t height;                  /* of the node then */
-    uint32_t exits;                   /* since its height last rose */
     char last_exit[RUNTIME_TEXT_MAX]; /* the driver's sentence */
     struct guard_remote_signer signer;
-    /* These serve the search for the cause. */
+    bool is_saved; /* failure.json exists */
     struct node_log log;
     struct log_position since, next_since;
     struct log_position read_to;   /* the log's end when the latest search began */
     struct node_words later_words; /* the best that the present search has met after the failure */
     bool has_replayed;             /* it has met the end of a start's replay */
-    uint32_t exits_at_failure;     /* `exits` when the log has last shown a failure */
-    uint64_t seen_height, falls;
+    uint32_t exits_at_failure;     /* those without a block, when the log last showed a failure */
+    uint64_t seen_height;
+    uint64_t searched_run; /* the latest whose exit has caused a search */
     int64_t read_ms;
     uint64_t ticket;
     uint64_t app_height;
@@ -112,7 +75,6 @@ struct guard_last_words {
     bool is_down;            /* nor has it been up */
     bool is_from_driver;
     bool is_of_step; /* that exit has failed the step which is ending */
-    uint64_t falls;  /* runtime_falls() when the driver last told anything */
     /* These belong to node.failure and node.cause. */
     struct node_words of_failure, of_cause;
     bool is_of_failure; /* node.failure is about the latest exit */
@@ -123,8 +85,7 @@ struct guard_last_words {
     uint32_t polls_left;                       /* until it is repeated; 0: it is not */
 };
 
-/* The upgrade that the node says it needs (guard/needed_upgrade.c). A run of the node has the
- * number of the exit that ends it. */
+/* The upgrade that the node says it needs (guard/needed_upgrade.c). */
 struct guard_needed_upgrade {
     uint64_t height;           /* the node is at this upgrade's height; 0: nothing shows that */
     struct height_plan logged; /* what its latest run has asked for */
@@ -133,7 +94,7 @@ struct guard_needed_upgrade {
     /* Returns whether the chain has cancelled or moved that plan. node/upgrade sets it. */
     bool (*is_cancelled)(const struct agent *agent, const struct height_plan *plan);
     /* These serve the present search of the log. */
-    uint64_t exits, searched_run;
+    uint64_t exited_run, searched_run;
     bool is_in_search; /* it has met a line that replaces `logged` by `found` */
     struct height_plan found;
 };
@@ -164,17 +125,6 @@ struct guard_signing {
     bool is_file_lower;      /* than the copy, at the latest reading */
     uint64_t down_height;    /* of the chain when the node was first seen down */
     uint64_t made_up_height; /* of the node's file, if that cannot be true; otherwise 0 */
-};
-
-/* What is known of a node without its RPC (guard/silence.c). */
-struct guard_silence {
-    int pid; /* of the node when it began to answer; 0: no process was seen */
-    struct signing_pace signing;
-    uint64_t counted;   /* the latest block by which that was measured, */
-    int64_t counted_ms; /* and its time */
-    /* The time between two heights of that state since its first rise; 0: not known yet. */
-    uint64_t first_height;
-    int64_t first_ms, pace_ms;
 };
 
 /* What has shown that the node's key signs on a different host. */
@@ -289,7 +239,9 @@ struct guard_trial {
     struct node_progress works;
     bool was_paused;                 /* a maintenance has interrupted it since this agent's start */
     bool may_migrate_without_backup; /* then only the operator can decide to return */
-    uint64_t falls;
+    /* The last block of the halt in which the version was installed; 0: there was none.
+     * owner.json keeps it. */
+    uint64_t patched_at;
     /* in blocks of a time when no agent ran; 0: it did not sign the latest */
     struct instant signs_since;
     bool is_proven;        /* by those */
@@ -310,24 +262,15 @@ struct guard_naming {
     uint64_t content_before;  /* the fingerprint of its executables; 0: unknown */
 };
 
-/* What the node's latest commit shows of the validator (guard/absence.h). */
-struct guard_absence {
-    uint64_t ticket;
-    int64_t asked_ms;
-    struct height checked; /* the block whose commit was read last */
-    int64_t since_ms;      /* since when two commits in a row lack its vote; 0: they do not */
-};
-
 struct guard_state {
-    struct guard_absence absence;
     struct guard_naming naming;
-    struct guard_progress progress;
+    struct node_progress works; /* guard/migration.c */
+    struct loaded loaded;
     struct guard_cause cause;
     struct guard_last_words last_words;
     struct guard_needed_upgrade needed;
     struct guard_signing_errors signing_errors;
     struct guard_signing signing;
-    struct guard_silence silence;
     struct guard_key key;
     struct guard_trial trial;
     struct stopped_watch *stopped; /* guard/stopped.h */

@@ -83,7 +83,7 @@ static bool keep_line(struct agent *agent, struct agent_log_line *line)
     line->at = agent_now();
     line->height = agent->node.facts.height;
     /* A node that stays down must not push the turn in which it has failed out of `explain`. */
-    if (agent->guard.progress.answers || !is_repetition(&agent->log, line->text))
+    if (agent->vitals.run.answers || !is_repetition(&agent->log, line->text))
         agent->log.lines[agent->log.line_count++ % AGENT_LOG_LINES_MAX] = *line;
     return line->level >= (enum coord_level)settings_choice(agent->settings, SETTING_AGENT_LOG);
 }

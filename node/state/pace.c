@@ -120,7 +120,7 @@ static void add_block_times(const struct agent *agent, const struct view *view,
 {
     const struct view_pulse *pulse = view_pulse(view, view_head(view));
     int64_t seen_ms = agent->follow.block_seen_ms;
-    if (pulse && agent_get_own_node(agent)->answers)
+    if (pulse && agent->vitals.run.answers)
         facts->silent_ms =
             seen_ms > 0 ? zclock_mono() - seen_ms : instant_since(agent_now(), pulse->time);
     while (pulse && pulse->height.n > 1 && facts->gap_count < VIEW_BLOCKS_KEPT) {
@@ -133,7 +133,7 @@ static void add_block_times(const struct agent *agent, const struct view *view,
 
 struct pace pace_measure(const struct agent *agent)
 {
-    int64_t interval_ms = agent->guard.progress.idle_ms;
+    int64_t interval_ms = agent->writer.empty_block_ms;
     struct pace_facts facts = {.median_ms = agent_pace_ms(agent),
                                .default_ms =
                                    settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME),

@@ -105,7 +105,7 @@ static struct agent_permit find_permit_in_draw(const struct agent *agent)
  * sign after all. */
 static struct agent_permit decide_for_follower(const struct agent *agent)
 {
-    if (role_is_node_in_set(agent) && agent->guard.progress.answers && !agent->core.node.halted)
+    if (role_is_node_in_set(agent) && agent->vitals.run.answers && !agent->core.node.halted)
         return (struct agent_permit){
             .why = reason_format(PERMIT_IS_VALIDATOR, true,
                                  "this node signs for a validator, and must not stop without a "
@@ -133,8 +133,8 @@ struct agent_permit permit_decide(const struct agent *agent, int64_t expected_ms
  * come from elsewhere. Its latest signatures are then from before that. */
 static bool is_node_needed(const struct agent *agent)
 {
-    bool answers = agent_get_own_node(agent)->answers;
-    bool has_exited = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN;
+    bool answers = agent->vitals.run.answers;
+    bool has_exited = agent->vitals.process.state == VITALS_PROCESS_DOWN;
     return agent_is_ready(agent) && !agent->core.node.halted &&
            coord_is_missed(&agent->core, agent_view(agent)) &&
            (answers || (!has_exited && agent_silent_ms(agent, MUTE_MS) == 0));

@@ -20,10 +20,10 @@ const struct chain_facts *agent_facts(const struct agent *agent)
     return agent->chain ? chain_facts(agent->chain) : &none;
 }
 
-const struct feed_own *agent_get_own_node(const struct agent *agent)
+bool agent_is_upgrade_in_vote(const struct agent *agent)
 {
-    static const struct feed_own none = {.answers = false};
-    return agent->feed ? feed_own(agent->feed) : &none;
+    const struct chain_facts *facts = agent_facts(agent);
+    return facts->ballot_count > 0 || (facts->proposals && facts->proposals->count > 0);
 }
 
 bool agent_is_ready(const struct agent *agent)
@@ -31,6 +31,13 @@ bool agent_is_ready(const struct agent *agent)
     const struct view *view = agent_view(agent);
     return agent->turn.started && agent->follow.ready && view &&
            view_pulse(view, view_head(view)) != NULL;
+}
+
+bool agent_has_unread_blocks(const struct agent *agent)
+{
+    uint64_t read = view_head(feed_view(agent->feed)).n;
+    return feed_head(agent->feed).n > read ||
+           (agent->vitals.run.answers && agent->vitals.run.answer.block.height > read);
 }
 
 const struct draw *agent_draw(const struct agent *agent)
@@ -79,6 +86,13 @@ bool agent_node_is_wanted(const struct agent *agent)
     return !memory || memory->state != COORD_OFFLINE;
 }
 
+bool agent_node_is_meant_to_run(const struct agent *agent)
+{
+    if (agent->instance.suspended || agent->follow.halted)
+        return false;
+    return agent_node_is_wanted(agent) || agent_turn_cannot_start(agent);
+}
+
 bool agent_is_in_maintenance(const struct agent *agent)
 {
     const struct coord_memory *memory = agent_find_turn_memory(agent);
@@ -94,8 +108,9 @@ bool agent_turn_cannot_start(const struct agent *agent)
 
 bool agent_node_is_between_starts(const struct agent *agent)
 {
-    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_UNKNOWN;
-    return health == RUNTIME_STARTING || (health == RUNTIME_DOWN && agent_turn_cannot_start(agent));
+    enum vitals_process_state state = agent->vitals.process.state;
+    return state == VITALS_PROCESS_STARTING ||
+           (state == VITALS_PROCESS_DOWN && agent_turn_cannot_start(agent));
 }
 
 bool agent_is_idle(const struct agent *agent)
@@ -209,7 +224,7 @@ int64_t agent_pace_ms(const struct agent *agent)
     /* An agent that has restarted and can read no blocks still has to count the missed ones. */
     bool is_changing = life_is_changing(&agent->owner.life);
     int64_t default_ms = settings_ms(agent->settings, SETTING_CHARTER_BLOCK_TIME);
-    int64_t signing_ms = agent->follow.blind ? agent->guard.silence.pace_ms : 0;
+    int64_t signing_ms = agent->follow.blind ? agent->vitals.signing.block_ms : 0;
     if (is_changing && agent->guard.trial.record.block_ms > 0)
         return agent->guard.trial.record.block_ms;
     /* A version that lags must not set the pace by which it is judged. */
@@ -239,7 +254,7 @@ bool agent_has_regular_blocks(const struct agent *agent)
 bool agent_may_idle(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
-    int64_t idle_ms = agent->guard.progress.idle_ms;
+    int64_t idle_ms = agent->writer.empty_block_ms;
     if (!view)
         return false;
     return !view_empty_blocks(view) ||
@@ -250,10 +265,10 @@ bool agent_may_idle(const struct agent *agent)
  * transactions. */
 static int64_t longest_normal_gap_ms(const struct agent *agent)
 {
-    int64_t idle_ms = agent->guard.progress.idle_ms;
+    int64_t idle_ms = agent->writer.empty_block_ms;
     /* After its start, a node refuses transactions until its first block. */
     bool might_be_refused = agent->rpc &&
-                            agent->queries.node_started_ms > agent->follow.block_seen_ms &&
+                            agent->vitals.run.began_ms > agent->follow.block_seen_ms &&
                             rpc_endpoint_count(agent->rpc) == 1;
     int64_t refused_ms = submit_get_refused_ms(agent->chain, agent->send.ticket);
     int64_t pending_since_ms = refused_ms > 0 ? refused_ms : agent->send.sent_ms;
@@ -271,7 +286,7 @@ int64_t agent_get_idle_gap_ms(const struct agent *agent)
 {
     bool may_idle = agent_view(agent) ? agent_may_idle(agent)
                                       : !settings_chain(agent->settings)->empty_blocks ||
-                                            agent->guard.progress.idle_ms > 0;
+                                            agent->writer.empty_block_ms > 0;
     return may_idle ? longest_normal_gap_ms(agent) : 0;
 }
 

@@ -3,32 +3,20 @@
 
 #include <string.h>
 
-const struct reply_status *role_get_node_status(const struct agent *agent)
-{
-    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
-    const struct chain_witness *own = all && all->count > 0 ? &all->witnesses[0] : NULL;
-    return own && own->answered && own->verdict != CHAIN_FOREIGN ? &own->status : NULL;
-}
-
 const uint8_t *role_get_node_address(const struct agent *agent)
 {
     static const uint8_t untold[ADDRESS_SIZE];
-    const struct feed_own *own = agent_get_own_node(agent);
-    const struct reply_status *status = role_get_node_status(agent);
-    const uint8_t *address = status ? status->address : untold;
-    if (own->ours && !agent->follow.blind)
-        address = own->address;
+    const uint8_t *address = vitals_get_answer(&agent->vitals)->address;
     return memcmp(address, untold, ADDRESS_SIZE) != 0 ? address : NULL;
 }
 
 bool role_is_node_in_set(const struct agent *agent)
 {
     const uint8_t *address = role_get_node_address(agent);
-    const struct reply_status *status = role_get_node_status(agent);
     if (!agent_is_follower(agent) || !address)
         return false;
     if (!agent_is_ready(agent))
-        return status && status->voting_power > 0;
+        return agent->vitals.run.answers && agent->vitals.run.answer.voting_power > 0;
     const struct view *view = agent_view(agent);
     uint32_t validator = view_find(view, address);
     return validator != VALIDATOR_NONE &&

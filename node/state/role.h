@@ -19,10 +19,6 @@
 
 #include "node/state/state.h"
 
-/* Returns the node's latest status on this chain, from the comparison of endpoints. Returns NULL if
- * it did not answer there. */
-const struct reply_status *role_get_node_status(const struct agent *agent);
-
 /* Returns the consensus address that the node has reported last, or NULL if it has reported
  * none. */
 const uint8_t *role_get_node_address(const struct agent *agent);

@@ -7,9 +7,10 @@
  *     owner     the requests, and the node's next step  agent/owner.c, state/record.c
  *     node      what the driver does and sees           agent/runtime.c
  *     look      the fresh look after a stall            agent/look.c
+ *     vitals    the one picture of the node             vitals/writer.h
  *     guard     what keeps the validator safe           guard/guard.h
- *     witnesses what others report of the chain         guard/witness.h
- *     alarm     the evidence that the node works        status/alarm.h
+ *     excuses   why evidence can be missing             alarm/excuses.h
+ *     alarm     what the operator is told of that       status/alarm.h
  *     group     the operator's other nodes              group/group.h
  *     queries   periodic queries of the chain           agent/chain.c
  *     peers     gossip                                  agent/peers.c
@@ -28,6 +29,7 @@
 #include "coord/change.h"
 #include "coord/owner.h"
 #include "coord/stop.h"
+#include "coord/vitals_read.h"
 #include "node/backup/held_room.h"
 #include "node/base/identity.h"
 #include "node/base/wake.h"
@@ -46,7 +48,7 @@
 #include "node/state/alarm_state.h"
 #include "node/state/guard_state.h"
 #include "node/state/look.h"
-#include "node/state/sight.h"
+#include "node/state/writer_state.h"
 #include "node/base/shell.h"
 
 #define AGENT_LOG_LINES_MAX 256 /* log lines kept for the key `said` */
@@ -194,9 +196,7 @@ struct agent_queries {
     bool self_again;
     bool self_wanted; /* the core waits for it; otherwise it gets only changes */
     int64_t self_wanted_ms, self_asked_ms; /* zclock_mono(), as all of these */
-    struct height node_since; /* the node's first height after its start; HEIGHT_NONE: not yet */
-    int64_t node_started_ms;  /* of that start; 0: before the agent's */
-    int64_t node_asked_ms;    /* of a query that is not answered yet; 0: none */
+    int64_t node_asked_ms;                 /* of a query that is not answered yet; 0: none */
     int64_t plan_asked_ms;
     bool has_read_plan;
     char plan_name[sizeof(struct query_plan){0}
@@ -261,8 +261,7 @@ struct agent_node {
     int percent;
     enum coord_step_kind step; /* the step in progress */
     int64_t step_ms;           /* zclock_mono() since when */
-    uint64_t falls;            /* runtime_falls() as last reported to the core */
-    bool answered;             /* since its latest start or exit */
+    uint32_t untold_exits;     /* of which the core has yet to hear */
     bool halted;               /* its own settings have stopped it */
     bool fails;                /* a binary that it needs fails, and is being retried */
     /* The version of an upgrade that this node has missed; "": none. */
@@ -271,7 +270,6 @@ struct agent_node {
     int64_t unlinked_ms;
     /* the group's member, from 1, that has given the requested version up; 0: none */
     uint32_t held_back_by;
-    int64_t gone_ms; /* since when it should answer and does not; 0: it answers */
     /* zclock_mono() of a successful STOP, while it is checked that the node is down; 0: none. */
     int64_t stopped_ms;
     int64_t killed_ms; /* the same of its latest kill as a second signer, while it still runs */
@@ -394,10 +392,11 @@ struct agent {
 
     struct runtime *runtime;
     struct agent_node node;
-    struct node_sight sight;
+    struct vitals vitals;
+    struct vitals_writer writer;
     struct look look;
     struct guard_state guard; /* guard/guard.h */
-    struct agent_witnesses witnesses;
+    struct agent_excuses excuses;
     struct agent_alarm alarm;
     struct upgrade *upgrade;   /* upgrade/upgrade.h */
     struct agent_group *group; /* group/group.h; NULL: the node is in none */
@@ -486,11 +485,12 @@ void agent_mark_crash_point(struct agent *agent);
 
 /* Returns what is known from queries of the chain. It is empty before there is a connection. */
 const struct chain_facts *agent_facts(const struct agent *agent);
-/* Returns the state of the agent's own node as the feed sees it. It is all zero before there is a
- * feed. */
-const struct feed_own *agent_get_own_node(const struct agent *agent);
+/* Returns whether the chain has an open proposal about an upgrade. */
+bool agent_is_upgrade_in_vote(const struct agent *agent);
 /* Returns whether the core runs and the view has the latest block. */
 bool agent_is_ready(const struct agent *agent);
+/* Returns whether the feed or the node shows a block that the agent has not read. It needs a feed. */
+bool agent_has_unread_blocks(const struct agent *agent);
 /* Returns whether the agent follows the chain's blocks and waits for nothing. */
 bool agent_is_following(const struct agent *agent);
 /* Returns the current epoch's draw, which decides who in the queue may pause. Returns NULL before
@@ -510,6 +510,9 @@ bool agent_is_own_validator(const struct agent *agent, const uint8_t address[ADD
 const struct coord_memory *agent_find_turn_memory(const struct agent *agent);
 /* Returns whether the node should be running, which it should unless a turn has taken it down. */
 bool agent_node_is_wanted(const struct agent *agent);
+/* Returns whether the node should be running now. It need not during an upgrade's halt, nor while a
+ * turn or a maintenance has it down, unless that turn has failed to start it again. */
+bool agent_node_is_meant_to_run(const struct agent *agent);
 /* Returns whether the node is stopped for manual work, according to the core, or to the journal if
  * the core has not started. */
 bool agent_is_in_maintenance(const struct agent *agent);

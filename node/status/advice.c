@@ -42,9 +42,9 @@ static struct advice advise_if_safe(const struct agent *agent, struct shell_line
  * early. A patch on trial is rolled back instead. */
 static struct advice advise_earlier_version(const struct agent *agent)
 {
-    const struct guard_cause *cause = &agent->guard.cause;
+    const struct failure_line *cause = &vitals_get_failure(&agent->vitals)->line;
     const char *const texts[] = {
-        last_words_get(agent)->quote, cause->line.kind != FAILURE_NONE ? cause->line.text : "",
+        last_words_get(agent)->quote, cause->kind != FAILURE_NONE ? cause->text : "",
         agent_turn_cannot_start(agent) ? agent->guard.last_words.of_failure.quote : ""};
     for (size_t i = 0; i < sizeof texts / sizeof *texts && !guard_is_patch_on_trial(agent); i++) {
         const struct shell_line line = versions_advise_earlier(agent, texts[i]);
@@ -74,7 +74,7 @@ struct advice advise_restart(const struct agent *agent)
     const struct shell_line reboot = SHELL_LINE("stagger", "reboot");
     if (advice_exists(&earlier))
         return earlier;
-    if (guard_is_signer_away(agent))
+    if (vitals_is_signer_away(&agent->vitals))
         return advice_say("bring its remote signer back, as no restart helps before");
     if (guard_suspects_spare(agent))
         return advice_mention(SHELL_LINE("stagger", "unpause"),
@@ -86,7 +86,7 @@ struct advice advise_restart(const struct agent *agent)
         return runtime_driver(agent->settings)->starts
                    ? advice_say("wait for the agent to finish its work on it")
                    : advice_say("restart it");
-    return agent->alarm.might_migrate_unseen
+    return guard_might_migrate_unseen(agent)
                ? advice_mention(reboot, "unless its log shows a migration, restart it")
                : advice_offer(reboot, "restart it");
 }
@@ -132,24 +132,24 @@ struct advice_text advise_stop_by_hand(const struct agent *agent)
 bool status_is_version_working(const struct agent *agent)
 {
     struct instant since;
-    if (!status_node_answers(agent))
-        return status_has_node_just_signed(agent);
-    return !guard_is_left_behind(agent) && !status_signs_nothing(agent, 0, &since);
+    if (!agent->vitals.run.answers)
+        return vitals_has_just_signed(&agent->vitals);
+    return !vitals_is_left_behind(&agent->vitals) && !status_signs_nothing(agent, 0, &since);
 }
 
 bool status_is_version_opening(const struct agent *agent)
 {
     return agent->core.memory.state != COORD_OFFLINE && guard_is_on_trial(agent) &&
-           !agent->guard.trial.evidence.has_opened && agent->guard.cause.exits == 0;
+           !agent->guard.trial.evidence.has_opened && agent->vitals.exits.without_block == 0;
 }
 
 bool status_is_version_young(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    int64_t since_ms = agent->queries.node_started_ms;
+    int64_t since_ms = agent->vitals.run.began_ms;
     if (m->state == COORD_OFFLINE)
         since_ms = agent->node.step != STEP_NONE ? agent->node.step_ms : 0;
-    return since_ms != 0 && agent->guard.cause.exits == 0 &&
+    return since_ms != 0 && agent->vitals.exits.without_block == 0 &&
            zclock_mono() - since_ms < m->expected_ms / 2;
 }
 
@@ -161,13 +161,13 @@ struct advice advise_undo(const struct agent *agent)
     bool installs =
         m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT && !agent->node.facts.at_height;
     bool is_queued = coord_between_turns(m->state) && m->errand != ERRAND_NONE;
-    const char *sentence = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED && agent->runtime &&
-                                   runtime_has_backup(agent->runtime)
+    const char *sentence = vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED &&
+                                   agent->runtime && runtime_has_backup(agent->runtime)
                                ? "restore the previous version with its WAL, after which the "
                                  "validator cannot sign the rounds of this halt again"
                                : "restore the previous version";
-    if (m->step == STEP_RESTORE || agent->owner.life.wants_return || guard_is_signer_away(agent) ||
-        !(installs || guard_can_roll_back(agent)))
+    if (m->step == STEP_RESTORE || agent->owner.life.wants_return ||
+        vitals_is_signer_away(&agent->vitals) || !(installs || guard_can_roll_back(agent)))
         return ADVICE_NONE;
     if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
         return advice_mention(SHELL_LINE("stagger", "cancel"),
@@ -189,11 +189,11 @@ struct advice advise_undo_or_restart(const struct agent *agent)
  * judged by its signatures. A restart or a return would only cost more blocks then. */
 static bool is_just_started(const struct agent *agent)
 {
-    int64_t started_ms = agent->queries.node_started_ms;
+    int64_t started_ms = agent->vitals.run.began_ms;
     int64_t in_sync_ms = guard_is_on_trial(agent) ? agent->guard.trial.evidence.counting.ms : 0;
     return (started_ms > 0 && zclock_mono() - started_ms < FIRST_SIGNATURE_MS) ||
            (in_sync_ms > 0 && stall_read_awake_ms() - in_sync_ms < FIRST_SIGNATURE_MS) ||
-           status_measure_start_ms(agent) < FIRST_SIGNATURE_MS;
+           vitals_measure_start_ms(&agent->vitals) < FIRST_SIGNATURE_MS;
 }
 
 struct advice advise_on_no_signature(const struct agent *agent)
@@ -270,7 +270,7 @@ struct advice advise_next_version(const struct agent *agent)
 {
     struct candidates all = {.agent = agent};
     if (runtime_driver(agent->settings)->keeps_tree)
-        halt_settings_list_unused_versions(agent->settings, agent->guard.progress.height,
+        halt_settings_list_unused_versions(agent->settings, vitals_get_height(&agent->vitals),
                                            on_unused_version_found, &all);
     const struct advice whole = advise_handing_halt_over(agent, all.count == 1 ? all.name : NULL);
     if (advice_exists(&whole) || all.count != 1)

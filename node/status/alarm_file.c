@@ -10,15 +10,11 @@
  *
  * Times are Unix times. While the validator signs, jail's `counted_ms` is 0, and `clock` is null.
  * A file that cannot be read counts as empty, and nothing that is done to the node depends on it. */
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
-#include "node/base/file.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/status/alarm.h"
-#include "proto/base/input.h"
 
 #define NAME "alarm.json"
 #define DRIFT_SHARE 10 /* a change by less than one in so many is not worth a write, */
@@ -173,40 +169,4 @@ void alarm_save_file(struct agent *agent)
     alarm->file.planned_until = planned_until;
     alarm->file.are_misses_recurring = is_recurring;
     alarm->file.saved_ms = zclock_mono();
-}
-
-/* --- the starts of excuses, each in a file of its own --- */
-
-/* Returns how long ago the excuse began by the file `name`, and writes that if it is missing. If it
- * cannot be written, the deadline holds until the agent ends. */
-static int64_t recall_excuse_age_ms(const struct agent *agent, const char *name)
-{
-    char text[24] = "";
-    size_t size;
-    bool is_missing;
-    struct fault ignored;
-    uint64_t began_ms;
-    int64_t now_ms = agent_now().ms;
-    if (file_load(agent_dir(agent), name, text, sizeof text - 1, &size, &is_missing, &ignored) &&
-        input_whole(text, &began_ms) && began_ms <= (uint64_t)now_ms)
-        return now_ms - (int64_t)began_ms;
-    snprintf(text, sizeof text, "%" PRId64, now_ms);
-    (void)!light_save_text(agent_dir(agent), name, text, strlen(text), &ignored);
-    return 0;
-}
-
-int64_t alarm_continue_excuse(const struct agent *agent, struct excuse_start *start,
-                              const char *name)
-{
-    if (start->since_ms == 0)
-        *start =
-            (struct excuse_start){.since_ms = zclock_mono() - recall_excuse_age_ms(agent, name)};
-    return zclock_mono() - start->since_ms;
-}
-
-void alarm_end_excuse(const struct agent *agent, struct excuse_start *start, const char *name)
-{
-    if (!start->is_removed)
-        file_remove(agent_dir(agent), name);
-    *start = (struct excuse_start){.is_removed = true};
 }

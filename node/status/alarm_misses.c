@@ -60,7 +60,7 @@ static struct instant find_end_of_planned_misses(const struct agent *agent, cons
 static void count_vote(struct agent *agent, enum misses_vote vote, struct instant time)
 {
     struct alarm_misses *misses = &agent->alarm.misses;
-    int64_t run_ms = agent->alarm.started_ms != 0 ? zclock_mono() - agent->alarm.started_ms : 0;
+    int64_t run_ms = zclock_mono() - agent->vitals.opened_ms;
     if (time.ms < agent_now().ms - run_ms)
         return;
     misses->signed_count += vote == MISSES_VOTED;

@@ -7,12 +7,10 @@
 #include "node/group/group.h"
 #include "node/status/follower.h"
 #include "node/status/status.h"
-#include "node/status/symptoms.h"
 #include "node/notify/alerts.h"
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/guard/health.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
@@ -49,7 +47,7 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
 {
     static const uint8_t untold[ADDRESS_SIZE];
     const struct coord_node *node = &agent->core.node;
-    if ((!node->known || !node->reachable) && status_signs_without_rpc(agent))
+    if ((!node->known || !node->reachable) && vitals_signs_without_rpc(&agent->vitals))
         return reason_format(code, true,
                              "this node signs, but does not answer in time: check chain.node, and "
                              "the node's RPC");
@@ -57,21 +55,22 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         return reason_format(code, true,
                              "this node does not answer: start it, or correct chain.node");
     if (!node->key_matches && agent->feed &&
-        memcmp(feed_own(agent->feed)->address, untold, sizeof untold) == 0)
+        memcmp(vitals_get_answer(&agent->vitals)->address, untold, sizeof untold) == 0)
         return reason_format(code, false,
                              "this node shows blocks, but not yet which key it signs with");
     if (!node->key_matches)
         return reason_format(
             code, true, "this node signs with a different key: check [account] and chain.node");
-    uint64_t lag =
-        height_before(height_at(guard_chain_height(agent)), agent_get_own_node(agent)->latest.n).n;
-    if (health_judge_node(agent).is_alone)
+    uint64_t lag = height_before(height_at(vitals_find_head(&agent->vitals)),
+                                 vitals_get_height(&agent->vitals))
+                       .n;
+    if (guard_judge_health(agent).is_alone)
         return reason_format(code, true,
                              "this node has no peers to catch up from: check that its sentries or "
                              "other peers run");
-    if (status_is_sync_stalled(agent))
+    if (vitals_is_sync_stalled(&agent->vitals))
         return reason_format(code, true, "this node's sync has stalled at block %" PRIu64,
-                             agent->guard.progress.height);
+                             vitals_get_height(&agent->vitals));
     if (node->lag == 0 || (agent->feed && lag == 0))
         return reason_format(code, true,
                              "this node is catching up; the agent continues once it is in sync");
@@ -192,9 +191,9 @@ static struct agent_reason explain_core_refusal(const struct agent *agent, enum 
         return nothing;
     if (reason == REASON_CATCHING_UP && agent->core.node.known)
         return explain_node_state(agent, code);
-    if (reason == REASON_RECOVERING && agent_get_own_node(agent)->why[0])
+    if (reason == REASON_RECOVERING && agent->vitals.run.why_silent[0])
         return reason_format(code, lasts, "%.300s; start the node, or correct chain.node",
-                             agent_get_own_node(agent)->why);
+                             agent->vitals.run.why_silent);
     return explain_reason(agent, reason, lasts);
 }
 
@@ -409,7 +408,7 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     if (agent->log.waiting_for[0] && status_is_node_starting(agent))
         return make_reason_from_problem("agent", true, status_explain_start(agent));
     /* No one should start a node that the agent refuses to start. */
-    if (agent->log.waiting_for[0] && !status_node_answers(agent) &&
+    if (agent->log.waiting_for[0] && !agent->vitals.run.answers &&
         !start_is_allowed(agent->guard.answer) && !start_is_delayed(agent->guard.answer))
         return reason_format("agent", true, "%s", status->sentence);
     if (agent->log.waiting_for[0])

@@ -7,6 +7,7 @@
 
 #include "node/base/json_value.h"
 #include "node/status/concern_halt.h"
+#include "node/status/concern_keep.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/status/draw_wait.h"
@@ -61,6 +62,7 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
     concerns_check_outage(agent, all);
     concerns_check_loaded(agent, all);
     concerns_check_proposals(agent, all);
+    concerns_keep_sequels(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);

@@ -63,26 +63,12 @@ void concerns_load_memory(struct agent *agent);
 /* Stores the present concerns in the memory, and saves it if it has changed. One that is no longer
  * listed counts as ended only if its kind could be checked (concern_mark_known()). */
 void concerns_remember(struct agent *agent, const struct concerns *all);
-/* Compares the node's settings and binary with those that it has loaded (guard/loaded.h). */
-void concerns_poll_loaded(struct agent *agent);
 /* Frees the memory of concerns. */
 void concerns_destroy(struct agent *agent);
 /* Describes how the concern ended, and `with_status` the validator's status now. Returns `text`,
  * which is "" if it did not end recently. */
 const char *concerns_describe_end(void *agent, enum message_kind kind, const char *about,
                                   bool with_status, char text[MESSAGE_TEXT_MAX]);
-/* Returns the case of a remembered concern of this kind that is active, or whose cause was fixed
- * less than a minute ago. Returns PROBLEM_NONE if there is none. */
-enum problem_code concern_find_recent(const struct agent *agent, enum message_kind kind);
-/* Returns the level of the wait for a first signature after a concern of this kind. After an
- * ordinary start, it is a warning only once the validator is known to miss blocks. */
-enum message_level concern_get_recovery_level(const struct agent *agent, enum message_kind kind);
-
-/* Returns whether the concerns that were remembered last have an outage. */
-bool concerns_have_outage(const struct agent *agent);
-/* Returns whether missing signatures have been an outage, and none has come since. That the node
- * answers again is no evidence against such an outage. */
-bool concerns_await_signature(const struct agent *agent);
 
 /* Returns the keys verdict, headline, concerns, past and situation, as JSON.md describes them. */
 json_t *concerns_json(const struct agent *agent, const struct concerns *all);
@@ -134,6 +120,9 @@ void concerns_check_group(const struct agent *agent, struct concerns *all);
  * That one gets the distance to jail. Call it after the checks that know causes. */
 void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 
+/* Adds to `all` that a new agent has seen no evidence yet of a node that works. */
+void concerns_check_first_evidence(const struct agent *agent, struct concerns *all);
+
 /* Completes the list for the receivers of alerts. Once half of the time to jail is used, those of
  * the kind `signing` are paged, even if notify.rules sends them nothing about the cause. */
 void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all);
@@ -159,8 +148,6 @@ struct concern *concerns_find_outage(struct concerns *all);
 struct concern *concerns_find_case(struct concerns *all, enum problem_code code);
 /* Removes the concerns in the case of this problem, or else the last one if the list is full. */
 void concerns_make_room_for_case(struct concerns *all, enum problem_code code, const char *subject);
-/* Adds to `all` the outage that was listed last, unless it is known to be over. */
-void concerns_add_standing_outage(const struct agent *agent, struct concerns *all);
 /* Returns whether such a concern says that the node or the validator does not do its job. A
  * penalty and a second signer are no symptoms of that, but cases of their own. */
 bool concern_is_outage(enum problem_code case_of, enum message_level level);
@@ -190,17 +177,9 @@ bool status_is_hash_disputed(const struct agent *agent);
 /* Returns whether a turn or a step is already working on the node, so that the operator need not
  * run a command. */
 bool status_is_node_worked_on(const struct agent *agent);
-/* Adds to `all` the critical concerns about this node or validator that were active before the
- * agent restarted, and are not known to be over. It adds none if the list has such a critical
- * concern already. */
-void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all);
 /* Moves concern->since_ms back to the remembered start of the same concern, or sets it to now if
  * neither is known. Sets listed_ms to how long it has been in the list. */
 void concern_restore_start_time(const struct agent *agent, struct concern *concern);
-/* Returns for how long a concern in the case of this problem has been listed, or -1 if the memory
- * has none. */
-int64_t concern_measure_listed_ms(const struct agent *agent, enum problem_code code,
-                                  const char *subject);
 /* Describes this validator's status in one phrase, whatever is wrong elsewhere. */
 void concerns_describe_status(const struct agent *agent, char *text, size_t size);
 /* Returns the concerns that have ended recently, as a JSON array. */

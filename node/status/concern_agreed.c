@@ -50,7 +50,7 @@ bool advise_after_missed_height(const struct agent *agent, struct problem *probl
     const struct shell_line cancel = SHELL_LINE("stagger", "upgrade", "cancel");
     const char *name = summary.can_name_it ? summary.record->plan.name : "VERSION";
     bool is_hash_wrong =
-        agent->guard.cause.line.kind == FAILURE_WRONG_HASH ||
+        vitals_get_failure_kind(&agent->vitals) == FAILURE_WRONG_HASH ||
         (*agent->node.failure && agent->guard.last_words.of_failure.cause == ERROR_WRONG_HASH);
     if (summary.record->stage != AGREED_MISSED)
         return false;
@@ -115,7 +115,7 @@ static bool is_reason(const struct agent_reason *why, enum coord_reason reason)
 static bool runs_in_maintenance(const struct agent *agent)
 {
     return agent_is_in_maintenance(agent) && agent->node.step == STEP_NONE &&
-           agent_get_own_node(agent)->answers;
+           agent->vitals.run.answers;
 }
 
 /* Judges whether the requested turn begins within `left_ms`, and writes what it waits for to
@@ -158,14 +158,6 @@ static bool is_restart_coming(const struct agent *agent, uint64_t height)
     return (is_in_turn && !runs_in_maintenance(agent)) || agent->follow.halted ||
            agent->owner.doing.cause == CAUSE_SETTING || owner_is_restarting(&agent->owner) ||
            (voted->present && voted->height > 0 && (uint64_t)voted->height < height);
-}
-
-/* Returns whether a turn without a time has been so for too long to be a passing state. */
-static bool is_doubt_urgent(const struct agent *agent, const struct agreed_record *record,
-                            int64_t left_ms)
-{
-    int64_t listed_ms = concern_measure_listed_ms(agent, PROBLEM_ARMING_LATE, record->plan.name);
-    return left_ms < PASSING_MS || (left_ms < SOON_MS && listed_ms >= PASSING_MS);
 }
 
 /* Returns what forbids an arming without a turn, or -1. */
@@ -239,7 +231,7 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     enum outlook outlook = *summary->refusal ? TURN_TOO_LATE : judge_turn(agent, left_ms, &why);
     if (outlook == TURN_IN_TIME)
         return;
-    bool is_urgent = outlook == TURN_TOO_LATE || is_doubt_urgent(agent, record, left_ms);
+    bool is_urgent = outlook == TURN_TOO_LATE || left_ms < PASSING_MS;
     struct problem problem =
         problem_make_about(outlook == TURN_TOO_LATE ? PROBLEM_ARMING_LATE : PROBLEM_ARMING_IN_DOUBT,
                            record->plan.name);
@@ -253,8 +245,14 @@ static void check_arming_turn(const struct agent *agent, const struct agreed_sum
     why.steps[PROBLEM_STEPS_MAX - 1] = ADVICE_NONE; /* the last place is for the next one */
     reason_pass_steps(&why, &problem);
     problem_advise(&problem, advise_restart_by_force(agent));
-    concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem)->due_ms =
-        agent_now().ms + left_ms;
+    struct concern *concern =
+        concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
+    concern->due_ms = agent_now().ms + left_ms;
+    if (left_ms < SOON_MS) /* a doubt that lasts is no passing state */
+        concern->sequel = (struct concern_sequel){.risen_level = MESSAGE_CRITICAL,
+                                                  .risen_stage = 1,
+                                                  .rises_after_ms = PASSING_MS,
+                                                  .risen_settle_ms = concern->settle_ms};
 }
 
 void concerns_check_agreed(const struct agent *agent, struct concerns *all)

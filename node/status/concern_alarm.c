@@ -4,10 +4,8 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
-#include "node/status/concern_standing.h"
 #include "node/status/status.h"
 #include "node/upgrade/report.h"
 
@@ -50,29 +48,29 @@ static uint64_t find_others_height(const struct agent *agent)
 {
     struct upgrade_report upgrade;
     if (!agent->instance.suspended)
-        return guard_chain_height(agent);
+        return vitals_find_head(&agent->vitals);
     report_collect(agent, &upgrade);
     uint64_t height = upgrade.others_height;
     report_release(&upgrade);
     return height;
 }
 
-/* Describes the node as the alarm's own requests show it, and what to do about it. */
+/* Describes the node, and what to do about it. */
 static void explain_silent_node(const struct agent *agent, struct problem *problem)
 {
-    const struct alarm_sight *sight = &agent->alarm.sight;
-    uint64_t own = sight->block.height, head = find_others_height(agent);
-    bool is_busy =
-        agent_upgrade_has_node(agent) || agent->alarm.is_loading ||
-        status_is_node_starting(agent) ||
-        (sight->answers && own + CONCERN_BEHIND_BLOCKS < head && guard_is_node_rising(agent));
-    if (!sight->answers)
+    const struct vitals_run *run = &agent->vitals.run;
+    uint64_t own = vitals_get_height(&agent->vitals), head = find_others_height(agent);
+    bool is_busy = agent_upgrade_has_node(agent) || guard_is_node_loading(agent) ||
+                   status_is_node_starting(agent) ||
+                   (run->answers && own + CONCERN_BEHIND_BLOCKS < head &&
+                    vitals_is_node_rising(&agent->vitals));
+    if (!run->answers)
         problem_explain(problem, "its node does not answer%s",
-                        agent->alarm.is_loading ? ", and is busy, as in a migration" : "");
+                        guard_is_node_loading(agent) ? ", and is busy, as in a migration" : "");
     else if (head > own + 1)
         problem_explain(problem, "its node is at block %" PRIu64 ", and others are at %" PRIu64,
                         own, head);
-    else if (guard_is_node_stalled(agent))
+    else if (vitals_is_node_stalled(&agent->vitals))
         problem_explain(problem,
                         "its node stays at block %" PRIu64
                         ", and the agent cannot tell whether it is stuck or the chain has halted",
@@ -88,13 +86,13 @@ static void explain_silent_node(const struct agent *agent, struct problem *probl
  * and it advises nothing: the node might only be slow to answer. */
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
 {
-    bool is_sentry = alarm_watches_sentry(agent), rings = alarm_pages(&agent->alarm);
+    bool is_sentry = vitals_is_follower(&agent->vitals), rings = alarm_pages(&agent->alarm);
     enum problem_code unproven = is_sentry ? PROBLEM_SYNC_UNPROVEN : PROBLEM_SIGNING_UNPROVEN;
     struct problem problem = problem_make(rings ? unproven : PROBLEM_NOT_CHECKED_YET);
-    int64_t silent_ms = alarm_measure_evidence_ms(agent);
+    int64_t silent_ms = vitals_measure_evidence_ms(&agent->vitals);
     char took[INPUT_DURATION_MAX];
     if (silent_ms == ALARM_NEVER)
-        silent_ms = zclock_mono() - agent->alarm.started_ms;
+        silent_ms = zclock_mono() - agent->vitals.opened_ms;
     problem_explain(&problem, "there has been no sign for %s",
                     concern_format_duration(silent_ms, took));
     if (rings) {
@@ -112,9 +110,9 @@ static void report_overdue_evidence(const struct agent *agent, struct concerns *
 void concerns_check_first_evidence(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    if (alarm->answer != ALARM_STARTING || alarm->started_ms == 0 || agent_is_away(agent) ||
-        agent_node_or_chain_is_upgrading(agent) || concerns_is_back_in_halt(agent) ||
-        (!alarm->is_silent && zclock_mono() - alarm->started_ms < FIRST_LOOK_MS))
+    if (alarm->answer != ALARM_STARTING || !alarm->file.is_loaded || agent_is_away(agent) ||
+        agent_node_or_chain_is_upgrading(agent) || status_is_back_in_halt(agent) ||
+        (!vitals_is_node_silent(&agent->vitals) && agent->excuses.facts.watched_ms < FIRST_LOOK_MS))
         return;
     for (uint32_t i = 0; i < all->count; i++)
         if (explains_silence(agent, &all->list[i]))
@@ -126,9 +124,9 @@ void concerns_check_first_evidence(const struct agent *agent, struct concerns *a
  * other check would say that its signature is still missing. */
 static void check_unproven_return(const struct agent *agent, struct concerns *all)
 {
-    if (agent->alarm.answer != ALARM_RETURNING || !agent->alarm.had_outage ||
-        agent_is_ready(agent) || agent->instance.suspended || alarm_watches_sentry(agent) ||
-        !status_node_answers(agent) || concerns_is_back_in_halt(agent))
+    if (agent->alarm.answer != ALARM_RETURNING || !agent->vitals.outage.was_critical ||
+        agent_is_ready(agent) || agent->instance.suspended || vitals_is_follower(&agent->vitals) ||
+        !agent->vitals.run.answers || status_is_back_in_halt(agent))
         return;
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == MESSAGE_NODE || all->list[i].kind == MESSAGE_AWAY)
@@ -141,13 +139,15 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
     const struct agent_alarm *alarm = &agent->alarm;
     struct concern *cause = find_critical_cause(agent, all);
     bool rings = alarm_pages(alarm);
-    if (alarm->answer == ALARM_RECENT && !alarm->is_silent && !agent_is_ready(agent))
+    if (alarm->answer == ALARM_RECENT && !vitals_is_node_silent(&agent->vitals) &&
+        !agent_is_ready(agent))
         concern_mark_known(all, MESSAGE_SIGNING, true); /* no other check can end it then */
     if (!cause && rings)
         report_overdue_evidence(agent, all);
     else if (!cause)
         check_unproven_return(agent, all);
-    if (!cause || !alarm->is_silent || (!rings && alarm_is_excuse(alarm->answer)))
+    if (!cause || !vitals_is_node_silent(&agent->vitals) ||
+        (!rings && alarm_is_excuse(alarm->answer)))
         return;
     if (!cause->problem.tells_jail && !concern_get_case(cause)->is_penalty)
         add_time_to_jail(agent, &cause->problem);

@@ -10,8 +10,7 @@
 #include "node/state/damage.h"
 #include "node/home/places.h"
 #include "node/status/concern.h"
-#include "node/status/concern_memory.h"
-#include "node/status/concern_standing.h"
+#include "node/status/concern_keep.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/missed_fork.h"
@@ -45,16 +44,15 @@ static bool lags_as_usual(const struct chain_comparison *all, uint32_t endpoint)
 /* A different node can be in a turn of its own. So its absence is a note that no one is sent, until
  * it has lasted longer than a turn is expected to take. */
 static void add_absent_source(const struct agent *agent, struct concerns *all,
-                              struct problem problem, const char *url)
+                              struct problem problem)
 {
-    const struct known_concern *known = concerns_find_remembered(agent, problem.code, url);
     int64_t expected_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
-    bool is_overdue = (known && known->level >= MESSAGE_WARNING) ||
-                      concern_measure_listed_ms(agent, problem.code, url) >= expected_ms;
-    if (!is_overdue)
-        problem_explain(&problem, "it can be in a turn of its own");
-    concern_add(agent, all, is_overdue ? MESSAGE_WARNING : MESSAGE_INFO, problem)->settle_ms =
-        is_overdue ? expected_ms : INT64_MAX;
+    problem_explain(&problem, "for a few minutes, it can be in a turn of its own");
+    struct concern *concern = concern_add(agent, all, MESSAGE_INFO, problem);
+    concern->settle_ms = PROBLEM_NEVER_SENT;
+    concern->sequel = (struct concern_sequel){.risen_level = MESSAGE_WARNING,
+                                              .rises_after_ms = expected_ms,
+                                              .risen_settle_ms = expected_ms};
 }
 
 /* The failure can have the words of that node, which is a stranger's. */
@@ -73,20 +71,21 @@ static bool has_problem(const struct concerns *all, enum problem_code code)
     return false;
 }
 
-/* Reports the warnings from the periodic comparison of endpoints. Whether the own node answers
- * and is in sync is left to the feed, which knows better. */
+/* Returns whether the vitals know better than a comparison of endpoints that the agent's own node
+ * is silent or behind, or that is expected. */
+static bool is_own_absence_told(const struct agent *agent, const struct concerns *all)
+{
+    return agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent) ||
+           status_is_node_starting(agent) || agent_is_away(agent) ||
+           agent_node_or_chain_is_upgrading(agent);
+}
+
+/* Reports the warnings from the periodic comparison of endpoints. */
 static void check_endpoints(const struct agent *agent, struct concerns *all)
 {
     const char *line;
-    const struct chain_witness *own = &chain_comparison(agent->chain)->witnesses[0];
-    enum chain_verdict verdict = own->verdict;
-    bool has_moved = verdict == CHAIN_FOREIGN && agent->self.known &&
-                     strcmp(own->status.chain_id, agent->self.chain_id) != 0 &&
-                     concern_has_node_error(all);
-    bool outdated = is_endpoint_absent(verdict) &&
-                    (agent->feed || concern_has_error(all, MESSAGE_NODE) ||
-                     planned_explains_absence(agent) || status_is_node_starting(agent) ||
-                     agent_is_away(agent) || agent_node_or_chain_is_upgrading(agent));
+    const struct vitals_run *run = &agent->vitals.run;
+    const bool has_moved = run->silence == VITALS_SILENCE_FOREIGN && concern_has_node_error(all);
     uint32_t endpoint;
     for (uint32_t i = 0; (line = chain_warning(agent->chain, i, &endpoint)); i++) {
         const char *url = rpc_endpoint_url(agent->rpc, endpoint);
@@ -94,12 +93,14 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         if (witness->verdict == CHAIN_FOREIGN &&
             (agent->follow.halted || halt_begins_chain(agent, witness->status.chain_id)))
             continue; /* it may be of the chain that the upgrade begins */
-        if (has_moved && strcmp(witness->status.chain_id, own->status.chain_id) == 0)
+        if (has_moved && strcmp(witness->status.chain_id, run->foreign_chain) == 0)
             continue; /* the node's concern says what to do, which is not to remove it */
-        if (endpoint == 0 && verdict == CHAIN_CONTRADICTED &&
+        if (endpoint == 0 && witness->verdict == CHAIN_CONTRADICTED &&
             has_problem(all, PROBLEM_NODE_ON_FORK))
             continue; /* that problem knows which of the two is wrong */
-        if ((endpoint == 0 && outdated) || lags_as_usual(chain_comparison(agent->chain), endpoint))
+        if ((endpoint == 0 && is_endpoint_absent(witness->verdict) &&
+             is_own_absence_told(agent, all)) ||
+            lags_as_usual(chain_comparison(agent->chain), endpoint))
             continue;
         if (endpoint > 0 && is_endpoint_absent(witness->verdict) &&
             agent_node_or_chain_is_upgrading(agent)) { /* every node stops for an upgrade */
@@ -113,7 +114,7 @@ static void check_endpoints(const struct agent *agent, struct concerns *all)
         else
             problem_explain(&problem, "%s", line);
         if (endpoint > 0 && is_endpoint_absent(witness->verdict))
-            add_absent_source(agent, all, problem, url);
+            add_absent_source(agent, all, problem);
         else
             concern_add(agent, all, MESSAGE_WARNING, problem);
     }
@@ -159,7 +160,7 @@ static bool is_reported_as_full(const struct agent *agent, const struct concerns
                                 const struct free_space *space)
 {
     struct stat about;
-    if (agent->guard.cause.line.kind == FAILURE_DISK_FULL && concern_has_node_error(all))
+    if (vitals_get_failure_kind(&agent->vitals) == FAILURE_DISK_FULL && concern_has_node_error(all))
         return true;
     if (has_problem(all, PROBLEM_NODE_DISK_FULL))
         return true;
@@ -175,14 +176,12 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
 {
     struct free_space space;
     char figures[FAULT_MAX];
-    bool has_node, was_filling = concern_measure_listed_ms(agent, PROBLEM_DISK_FILLING, "") >= 0;
+    bool has_node;
     if (!free_space_find_least(agent->settings, &space, &has_node) ||
-        space.limit_percent >= (was_filling ? FREE_SPACE_RELIEF_PERCENT : 100))
+        space.limit_percent >= FREE_SPACE_RELIEF_PERCENT)
         return;
     bool is_told = is_reported_as_full(agent, all, &space);
     bool is_full = free_space_is_used_up(&space);
-    if (is_told && !was_filling)
-        return;
     const struct held_room *held = &agent->node.held_room;
     struct problem problem = problem_make(is_full ? PROBLEM_DISK_FULL : PROBLEM_DISK_FILLING);
     problem_explain(&problem, "%s", free_space_describe(&space, figures));
@@ -190,7 +189,8 @@ static void check_free_space(const struct agent *agent, struct concerns *all)
                                           "make room, since a node crashes on a full disk"));
     for (uint32_t i = 0; i < ROOM_HOLDERS && held->disk == space.device; i++)
         problem_advise(&problem, held->advice.steps[i]);
-    concern_add(agent, all, is_full && !is_told ? MESSAGE_ERROR : MESSAGE_WARNING, problem);
+    concern_add(agent, all, is_full && !is_told ? MESSAGE_ERROR : MESSAGE_WARNING, problem)
+        ->sequel.needs_predecessor = is_told || space.limit_percent >= 100;
 }
 
 /* Reports a node that cannot sign, while the validator's other nodes hide that. */
@@ -248,7 +248,7 @@ void concerns_check_care(const struct agent *agent, struct concerns *all)
 {
     struct problem funds;
     concern_mark_known(all, MESSAGE_CARE,
-                       agent->turn.started && status_node_answers(agent) &&
+                       agent->turn.started && agent->vitals.run.answers &&
                            !agent->instance.suspended);
     if (agent->chain && !agent->instance.suspended) /* it is asked for nothing then */
         check_endpoints(agent, all);

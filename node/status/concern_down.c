@@ -2,6 +2,7 @@
  * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
+#include "node/base/recent.h"
 #include "node/driver/remedy.h"
 #include "node/home/halt_settings.h"
 #include "node/home/databases.h"
@@ -11,11 +12,8 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/status/symptoms.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/guard/unseen.h"
-#include "node/guard/witness.h"
 #include "node/upgrade/situation.h"
 
 /* In multiples of limits.retry: the same for a node that is out of the set and has just been
@@ -38,17 +36,30 @@ const char *status_describe_stillness(const struct agent *agent)
 {
     if (status_does_upgrade_fail_alone(agent))
         return "the chain continues without its node";
-    if (agent->follow.halted || guard_is_halt_proven(agent))
+    if (agent->follow.halted || vitals_is_halt_proven(&agent->vitals))
         return "the chain makes no new blocks";
-    return status_node_answers(agent) ? "its node shows no new blocks"
-                                      : "its node does not answer, so no new blocks are seen";
+    return agent->vitals.run.answers ? "its node shows no new blocks"
+                                     : "its node does not answer, so no new blocks are seen";
 }
 
 void status_explain_peers(const struct agent *agent, struct problem *problem)
 {
-    int64_t peers = witness_count_peers(agent);
+    int64_t peers = vitals_count_peers(&agent->vitals);
     if (peers >= 0)
         problem_explain(problem, "it has %" PRId64 " peer%s", peers, peers == 1 ? "" : "s");
+}
+
+bool status_is_node_starting(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    bool is_delayed = start_is_delayed(agent->guard.answer);
+    bool has_failed = (*agent->node.trouble && !is_delayed) || vitals_is_crashing(vitals) ||
+                      agent_turn_cannot_start(agent) || owner_repeats_start(&agent->owner);
+    bool waits_at_boot = is_delayed && vitals->run.began_ms == 0 && !vitals->run.answers &&
+                         vitals->exits.count == 0 && is_recent(vitals->opened_ms, WORK_START_MS);
+    if (!agent->runtime || !agent_node_is_meant_to_run(agent) || has_failed)
+        return false;
+    return (vitals_is_starting(vitals) || waits_at_boot) && !vitals_signs_without_rpc(vitals);
 }
 
 struct problem status_explain_start(const struct agent *agent)
@@ -62,7 +73,8 @@ struct problem status_explain_start(const struct agent *agent)
 /* Returns whether the node has not answered for longer than even a replay of blocks may take. */
 static bool is_unanswered_for_long(const struct agent *agent)
 {
-    return status_measure_unanswered_ms(agent) >= SILENT_RETRIES * agent->turn.policy.retry_ms;
+    return vitals_measure_unanswered_ms(&agent->vitals) >=
+           SILENT_RETRIES * agent->turn.policy.retry_ms;
 }
 
 /* Returns whether the runtime's driver sees that the node is running. */
@@ -77,21 +89,21 @@ static bool can_runtime_see_node(const struct agent *agent)
 static bool is_silent_for_too_long(const struct agent *agent)
 {
     int64_t retries_ms = GONE_RETRIES * agent->turn.policy.retry_ms,
-            missed = status_measure_unsigned_ms(agent);
+            missed = vitals_measure_unsigned_ms(&agent->vitals);
     /* an agent that has just been started does not know, and must not wait to find out */
     bool awaited = !agent->turn.started || (agent_is_ready(agent) && agent_in_set(agent));
-    if (status_node_answers(agent) || agent->node.gone_ms == 0)
+    int64_t down_ms = vitals_get_limit_ms(&agent->vitals, VITALS_DOWN_LIMIT);
+    if (agent->vitals.run.answers || agent->vitals.unanswered_ms == 0)
         return false;
     if (agent_is_follower(agent)) /* no signature shows that it works without its RPC */
-        return status_measure_unanswered_ms(agent) >=
-               (coord_between_turns(agent->core.memory.state) ? SYMPTOM_GONE_MS : retries_ms);
-    bool would_misses_show = !agent_may_idle(agent) || agent->alarm.is_loading;
-    if (missed == 0 &&
-        ((can_runtime_see_node(agent) && would_misses_show) || status_signs_without_rpc(agent)))
+        return vitals_measure_unanswered_ms(&agent->vitals) >=
+               (coord_between_turns(agent->core.memory.state) ? down_ms : retries_ms);
+    bool would_misses_show = !agent_may_idle(agent) || guard_is_node_loading(agent);
+    if (missed == 0 && ((can_runtime_see_node(agent) && would_misses_show) ||
+                        vitals_signs_without_rpc(&agent->vitals)))
         return is_unanswered_for_long(agent);
-    return missed >= SYMPTOM_GONE_MS ||
-           status_measure_unanswered_ms(agent) >=
-               (awaited && SYMPTOM_GONE_MS < retries_ms ? SYMPTOM_GONE_MS : retries_ms);
+    return missed >= down_ms || vitals_measure_unanswered_ms(&agent->vitals) >=
+                                    (awaited && down_ms < retries_ms ? down_ms : retries_ms);
 }
 
 bool status_is_node_worked_on(const struct agent *agent)
@@ -105,9 +117,8 @@ bool status_is_node_worked_on(const struct agent *agent)
  * further restart then can keep a node that starts slowly from ever coming up. */
 static bool is_start_unfinished(const struct agent *agent)
 {
-    int64_t start_ms = status_measure_start_ms(agent);
-    return can_runtime_see_node(agent) &&
-           agent->guard.progress.shown_ms < agent->alarm.node_started_ms &&
+    int64_t start_ms = vitals_measure_start_ms(&agent->vitals);
+    return can_runtime_see_node(agent) && agent->vitals.run.stage == VITALS_OPENING &&
            start_ms < settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
@@ -251,7 +262,7 @@ static struct problem explain_unsafe_start(const struct agent *agent)
 static struct holder find_stray_node(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
-    if (!agent->runtime || !home || !status_node_answers(agent) || can_runtime_see_node(agent))
+    if (!agent->runtime || !home || !agent->vitals.run.answers || can_runtime_see_node(agent))
         return holder_describe(0);
     int pid = databases_find_holder(home);
     return holder_describe(pid == runtime_pid(agent->runtime) ? 0 : pid);
@@ -292,13 +303,13 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         trouble = *agent->node.restart.failure ? agent->node.failure : "";
         words = *trouble ? &agent->guard.last_words.of_failure : words;
     }
-    if (!*trouble && guard_is_crashing(agent))
+    if (!*trouble && vitals_is_crashing(&agent->vitals))
         trouble = agent->guard.cause.last_exit;
     /* A stop does not reach a stray node, so it explains nothing about that. */
     if (!lasts && agent->node.step == STEP_STOP && *agent->node.trouble &&
         explain_stray_node(agent, trouble, problem))
         return true;
-    if (!status_is_meant_to_run(agent) || planned_explains_absence(agent) ||
+    if (!agent_node_is_meant_to_run(agent) || planned_explains_absence(agent) ||
         ((lasts || !*trouble) && !is_silent_for_too_long(agent)))
         return false;
     /* Between the tries of a turn's start, only the step has the reason. */
@@ -316,11 +327,11 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
     else if (status_is_node_starting(agent) &&
              (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
         *problem = status_explain_start(agent);
-    else if (unseen_is_node_signing(agent))
+    else if (vitals_is_signing_unseen(&agent->vitals))
         *problem = explain_voting_node(agent);
-    else if (agent->alarm.is_loading ||
+    else if (guard_is_node_loading(agent) ||
              (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
-        *problem = explain_hanging_node(agent, agent->alarm.is_loading);
+        *problem = explain_hanging_node(agent, guard_is_node_loading(agent));
     else if (is_start_unfinished(agent))
         *problem = explain_hanging_node(agent, true);
     else

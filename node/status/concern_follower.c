@@ -69,8 +69,8 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
     char took[INPUT_DURATION_MAX], meant[INPUT_DURATION_MAX];
     if (!planned_is_overdue(agent) || awaits_stop)
         return;
-    bool can_undo =
-        !coord_in_maintenance(m) && !guard_is_node_rising(agent) && !status_is_version_young(agent);
+    bool can_undo = !coord_in_maintenance(m) && !vitals_is_node_rising(&agent->vitals) &&
+                    !status_is_version_young(agent);
     const struct advice undo = can_undo ? advise_undo(agent) : ADVICE_NONE;
     struct problem problem = problem_make(PROBLEM_FOLLOWER_OVERDUE);
     problem_explain(&problem, "its %s is taking longer than the planned %s: %s so far",
@@ -87,11 +87,11 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
  * but is behind. */
 static void check_follower_sync(const struct agent *agent, struct concerns *all)
 {
-    uint64_t own = agent->guard.progress.height, head = guard_chain_height(agent);
+    uint64_t own = vitals_get_height(&agent->vitals), head = vitals_find_head(&agent->vitals);
     if (follower_is_in_sync(agent) || planned_explains_absence(agent))
         return;
     struct problem problem = problem_make(PROBLEM_FOLLOWER_BEHIND);
-    if (!status_node_answers(agent))
+    if (!agent->vitals.run.answers)
         problem_explain(&problem, "its node does not answer");
     else if (head > own)
         problem_explain(&problem, "it is at block %" PRIu64 ", %" PRIu64 " behind the chain", own,

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "node/driver/remedy.h"
-#include "node/status/concern_memory.h"
+#include "node/status/concern_keep.h"
 #include "node/status/concern_outlook.h"
-#include "node/status/concern_standing.h"
+#include "node/status/status.h"
 #include "node/upgrade/halt.h"
 
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
@@ -112,13 +112,14 @@ void concerns_check_halt(const struct agent *agent, struct concerns *all)
     const struct diagnosis *diagnosis = &upgrade.diagnosis;
     bool has_blocks = upgrade.facts.course != COURSE_UNSEEN ||
                       (diagnosis->situation == SITUATION_NONE && agent->instance.suspended &&
-                       upgrade.subject == REPORT_LADDER);
+                       upgrade.subject == REPORT_LADDER &&
+                       vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_MOVES);
     bool names_cause = diagnosis->level == DIAGNOSIS_CRITICAL &&
                        diagnosis->situation != SITUATION_UNMANAGED &&
                        diagnosis->situation < SITUATION_WORKING;
     /* The upgrade's verdict tells of a return, unless that is overdue. */
     bool is_return = diagnosis->situation == SITUATION_RETURNING && !names_cause;
-    if (upgrade.tells_halt && !has_blocks)
+    if ((upgrade.tells_halt || agent->instance.suspended) && !has_blocks)
         all->known &= ~(1u << MESSAGE_HALTED);
     concern_mark_known(all, MESSAGE_HALTED, has_blocks);
     concern_mark_known(all, MESSAGE_FEW_READY, has_blocks);
@@ -178,8 +179,7 @@ json_t *concerns_name_situation(const struct agent *agent)
 
 /* --- a validator that the upgrade has paused for its missing YES --- */
 
-/* Returns whether no pause of its own has taken the validator out, and no penalty is known. One
- * stays known while the agent asks the chain again, and while it returns the validator. */
+/* Returns whether no pause of its own has taken the validator out, and no penalty is known. */
 static bool might_be_paused_by_upgrade(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
@@ -187,9 +187,7 @@ static bool might_be_paused_by_upgrade(const struct agent *agent)
     const struct coord_self *own = &agent->core.own;
     uint32_t self = agent->core.self;
     bool has_plan = !facts->plan_at.known || facts->current.present || facts->next.present;
-    bool has_penalty =
-        (own->known && (own->status == COORD_JAILED || own->status == COORD_INACTIVE)) ||
-        problem_get_row(concern_find_recent(agent, MESSAGE_AWAY))->is_penalty;
+    bool has_penalty = own->known && (own->status == COORD_JAILED || own->status == COORD_INACTIVE);
     return settings_chain(agent->settings)->plans_have_time && has_plan && !has_penalty &&
            !agent_is_in_maintenance(agent) &&
            (view_back_since_pause(view, self) ||
@@ -204,19 +202,30 @@ static bool is_return_under_way(const struct agent *agent)
            !coord_between_turns(memory->state);
 }
 
+/* Returns for how long this agent has seen the validator out of the set. */
+static int64_t measure_known_absence_ms(const struct agent *agent)
+{
+    int64_t left_ms = status_get_validator(agent, agent->core.self).since_ms.ms;
+    int64_t out_ms = agent_now().ms - left_ms, watched_ms = zclock_mono() - agent->follow.ready_ms;
+    return left_ms > 0 && out_ms < watched_ms ? out_ms : watched_ms;
+}
+
+/* A page about its absence stays one: a penalty is not known while the agent asks again. */
 bool concerns_report_return_after_upgrade(const struct agent *agent, struct concerns *all)
 {
-    const struct known_concern *known = concerns_find_remembered(agent, PROBLEM_OUT_OF_SET, "");
-    int64_t listed_ms = concern_measure_listed_ms(agent, PROBLEM_OUT_OF_SET, "");
-    if (!agent_is_ready(agent) || !might_be_paused_by_upgrade(agent) || *agent->node.missed ||
-        (known && known->level > MESSAGE_INFO))
+    if (!agent_is_ready(agent) || !might_be_paused_by_upgrade(agent) || *agent->node.missed)
         return false;
     bool returns = is_return_under_way(agent);
-    if (listed_ms >= (returns ? RETURN_MS + agent->core.memory.expected_ms : ASK_WHY_MS))
+    if (measure_known_absence_ms(agent) >=
+        (returns ? RETURN_MS + agent->core.memory.expected_ms : ASK_WHY_MS))
         return false;
     const char *why = returns ? "the chain has paused it at an upgrade, and the agent returns it"
                               : "the agent is asking the chain why";
-    concern_add(agent, all, MESSAGE_INFO, problem_make_because(PROBLEM_OUT_OF_SET, why))
-        ->settle_ms = PROBLEM_NEVER_SENT;
+    struct concern *concern =
+        concern_add(agent, all, MESSAGE_INFO, problem_make_because(PROBLEM_OUT_OF_SET, why));
+    concern->settle_ms = PROBLEM_NEVER_SENT;
+    concern->sequel = (struct concern_sequel){.continued_kinds = 1u << MESSAGE_AWAY,
+                                              .risen_level = MESSAGE_CRITICAL,
+                                              .rises_after_ms = INT64_MAX};
     return true;
 }

@@ -7,7 +7,6 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/status/symptoms.h"
 #include "proto/base/shown.h"
 
 #define SHARED_SIGNER                                                                              \
@@ -146,8 +145,8 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
     if (is_planned)
         concern->settle_ms = PROBLEM_NEVER_SENT;
     /* The signatures of a node that runs here cannot be told from the spare's. */
-    bool signs_here = guard_does_second_signer_run(agent) && status_node_answers(agent) &&
-                      !agent->alarm.is_silent;
+    bool signs_here = guard_does_second_signer_run(agent) && agent->vitals.run.answers &&
+                      !vitals_is_node_silent(&agent->vitals);
     if (status_does_spare_sign(agent))
         all->known |= 1u << MESSAGE_NODE | 1u << MESSAGE_AWAY | 1u << MESSAGE_SIGNING;
     else if (status_is_spare_silent(agent) && !is_returning && !status_is_known_out_of_set(agent) &&
@@ -159,7 +158,7 @@ void concerns_check_signing_file(const struct agent *agent, struct concerns *all
 {
     const struct guard_key *key = &agent->guard.key;
     uint64_t made_up = agent->guard.signing.made_up_height;
-    if (made_up != 0 && guard_chain_height(agent) > 0) {
+    if (made_up != 0 && vitals_find_head(&agent->vitals) > 0) {
         struct problem problem = problem_make(PROBLEM_SIGNING_STATE_FOREIGN);
         problem_explain(&problem, "it has height %" PRIu64 ", and the node signs nothing with it",
                         made_up);

@@ -111,11 +111,16 @@ void concerns_describe_status(const struct agent *agent, char *text, size_t size
     else if (status.still && !said) /* who signed the last block signs none now */
         snprintf(text, size, "%s", status_describe_stillness(agent));
     else if (status.set == SET_SIGNING && !said &&
-             (is_node_taken_down(agent) || agent->alarm.is_silent))
+             (is_node_taken_down(agent) || vitals_is_node_silent(&agent->vitals)))
         snprintf(text, size, "in the set; %s", status.sentence);
     else
         snprintf(text, size, "%s%s%s", said ? "" : sets[status.set], said ? "" : "; ",
                  status.sentence);
+}
+
+bool concern_is_outage(enum problem_code case_of, enum message_level level)
+{
+    return problem_get_row(case_of)->is_outage && level == MESSAGE_CRITICAL;
 }
 
 struct concern *concerns_find_outage(struct concerns *all)

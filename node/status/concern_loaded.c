@@ -1,12 +1,11 @@
-/* Finds the concerns about what is on the disk, and not in the running node (guard/loaded.h). */
+/* Finds the concerns about what is on the disk, and not in the running node (state/loaded.h). */
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
-#include "node/status/concern_memory.h"
-#include "node/status/concern_standing.h"
+#include "node/status/concern_keep.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/report.h"
@@ -16,15 +15,6 @@
 #define NAMES_MAX 120
 #define NEVER_MS INT64_MAX
 
-void concerns_poll_loaded(struct agent *agent)
-{
-    if (!agent->runtime || !place_home(agent->settings))
-        return;
-    int first_pid = runtime_sees_node(agent->runtime) ? runtime_pid(agent->runtime) : 0;
-    loaded_poll(&agent->concerns->loaded, agent->settings, agent_dir(agent), first_pid,
-                status_node_answers(agent));
-}
-
 /* --- a halt --- */
 
 /* Returns the time until the node reaches a halt: 0 if it has, and NEVER_MS if there is none, or
@@ -32,7 +22,7 @@ void concerns_poll_loaded(struct agent *agent)
 static int64_t measure_time_to_halt_ms(const struct agent *agent, enum loaded_halt halt,
                                        uint64_t value)
 {
-    uint64_t own = agent->guard.progress.height, head = guard_chain_height(agent);
+    uint64_t own = vitals_get_height(&agent->vitals), head = vitals_find_head(&agent->vitals);
     uint64_t now = halt == LOADED_HALT_TIME ? (uint64_t)agent_now().ms / 1000 : own;
     if (value == 0 || now == 0 || (value > now && value - now > INT32_MAX))
         return NEVER_MS;
@@ -138,7 +128,7 @@ static void check_loaded_halt(const struct agent *agent, enum loaded_halt halt, 
     if (halt == LOADED_HALT_HEIGHT && is_upgrade_known_at(agent, value))
         return;
     if (left_ms == 0 || agent->node.halted) {
-        if (!guard_is_node_rising(agent))
+        if (!vitals_is_node_rising(&agent->vitals))
             concern_keep_open(agent, all, PROBLEM_HALT_UNPREPARED, name);
         return;
     }
@@ -157,7 +147,7 @@ static void check_loaded_halt(const struct agent *agent, enum loaded_halt halt, 
 static void check_halt_setting(const struct agent *agent, enum loaded_halt halt,
                                struct concerns *all)
 {
-    const struct loaded *loaded = &agent->concerns->loaded;
+    const struct loaded *loaded = &agent->guard.loaded;
     const char *name = loaded_name_halt(halt);
     uint64_t running = loaded->running.halts[halt], wanted = loaded->on_disk.halts[halt];
     bool is_certain = running != LOADED_UNKNOWN;
@@ -187,7 +177,7 @@ static void append_name(char names[NAMES_MAX], const char *name)
 
 static void check_changed_files(const struct agent *agent, struct concerns *all)
 {
-    const struct loaded *loaded = &agent->concerns->loaded;
+    const struct loaded *loaded = &agent->guard.loaded;
     char names[NAMES_MAX] = "";
     if (loaded_has_changed(loaded, LOADED_CONFIG))
         append_name(names, "config.toml");
@@ -212,7 +202,7 @@ static void check_changed_files(const struct agent *agent, struct concerns *all)
 void concerns_check_loaded(const struct agent *agent, struct concerns *all)
 {
     const struct agreed_record *agreed = agreed_summarize(agent).record;
-    if (!agent->concerns || agent_upgrade_has_node(agent))
+    if (agent_upgrade_has_node(agent))
         return;
     if (agreed->stage != AGREED_PLANNED && agreed->written == 0 && agreed->loaded == 0)
         check_halt_setting(agent, LOADED_HALT_HEIGHT, all);

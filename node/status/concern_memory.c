@@ -9,9 +9,9 @@
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/status/concern_memory.h"
-#include "node/status/concern_stopped.h"
 #include "node/status/status.h"
 #include "node/upgrade/agreed.h"
+#include "node/vitals/writer.h"
 
 #define NAME "concerns"
 #define VERSION 1
@@ -70,13 +70,6 @@ void concern_restore_start_time(const struct agent *agent, struct concern *conce
     concern->listed_ms = agent_now().ms - find_listed_since_ms(known, concern);
 }
 
-int64_t concern_measure_listed_ms(const struct agent *agent, enum problem_code code,
-                                  const char *subject)
-{
-    const struct known_concern *known = concerns_find_remembered(agent, code, subject);
-    return known ? agent_now().ms - known->listed_ms : -1;
-}
-
 const struct known_concern *concerns_find_remembered(const struct agent *agent,
                                                      enum problem_code code, const char *subject)
 {
@@ -85,57 +78,14 @@ const struct known_concern *concerns_find_remembered(const struct agent *agent,
                      problem_name_case(code, subject, about));
 }
 
-/* Lists a remembered concern again, with this reason and step, and returns it. */
-static struct concern *add_remembered(const struct agent *agent, const struct known_concern *known,
-                                      const char *why, struct advice step, struct concerns *all)
+const struct known_concern *concerns_find_listed_outage(const struct concern_memory *memory)
 {
-    struct problem problem =
-        problem_make_about(known->code ? known->code : known->case_of, known->subject);
-    problem.stage = known->stage;
-    problem_explain(&problem, "%s", known->code ? "" : known->gist);
-    problem_explain(&problem, "%s", why);
-    problem_advise(&problem, step);
-    struct concern *concern = concern_add(agent, all, known->level, problem);
-    concern_set_case(concern, known->case_of, known->subject);
-    concern->since_ms = known->since_ms;
-    concern->settle_ms = known->kind == MESSAGE_NODE ? PROBLEM_DOWN_SETTLE_MS : 0;
-    return concern_raise(all, concern);
-}
-
-void concerns_add_standing_outage(const struct agent *agent, struct concerns *all)
-{
-    const struct known_concern *known = concerns_find_standing_outage(agent, all);
-    if (known)
-        (void)add_remembered(agent, known, "nothing shows yet that this is over",
-                             advise_on_absence(agent), all);
-}
-
-void concerns_add_from_before_restart(const struct agent *agent, struct concerns *all)
-{
-    const struct concern_memory *memory = agent->concerns;
-    for (uint32_t i = 0; i < all->count; i++)
-        if (concern_get_row(&all->list[i])->whose != PROBLEM_OF_NETWORK &&
-            all->list[i].level >= MESSAGE_CRITICAL)
-            return;
-    for (uint32_t i = 0; memory && i < memory->count && !agent->instance.suspended; i++) {
+    for (uint32_t i = 0; memory && i < memory->count; i++) {
         const struct known_concern *known = &memory->now[i];
-        bool is_ours = known->kind == MESSAGE_NODE || known->kind == MESSAGE_AWAY ||
-                       known->kind == MESSAGE_SIGNING;
-        /* Evidence of a second signer is stored, so without it the operator has ended that concern.
-         * Whether a stopped node runs is looked up, which takes a moment if it still answers. */
-        bool is_known =
-            (all->known >> known->kind & 1) ||
-            problem_is_of_case(known->case_of, PROBLEM_KEY_ELSEWHERE) ||
-            (known->case_of == PROBLEM_NODE_RUNS && stopped_get_verdict(agent) != STOPPED_EXITING);
-        if (!known->is_earlier || !is_ours || known->level < MESSAGE_CRITICAL || is_known ||
-            concern_has_error(all, known->kind))
-            continue;
-        add_remembered(agent, known,
-                       "that was before the agent restarted, and it has seen no sign yet that this "
-                       "is over",
-                       ADVICE_NONE, all)
-            ->is_earlier = true;
+        if (known->is_listed && concern_is_outage(known->case_of, known->level))
+            return known;
     }
+    return NULL;
 }
 
 /* Returns whether the plan that the concern was about, voted or agreed, was dropped before its
@@ -177,8 +127,6 @@ static struct known_concern make_memory_entry(const struct concern_memory *memor
                                   .since_ms = concern->since_ms,
                                   .due_ms = concern->due_ms,
                                   .listed_ms = find_listed_since_ms(before, concern)};
-    if (concern->is_recovering)
-        known.returns_ms = before && before->returns_ms > 0 ? before->returns_ms : agent_now().ms;
     memcpy(known.about, concern->about, sizeof known.about);
     bool is_restarted =
         is_node_starting && concern->is_outage && before && before->level == concern->level;
@@ -283,6 +231,9 @@ void concerns_load_memory(struct agent *agent)
         kept += parse_memory_entry(&memory->past[kept], past, i, true);
     json_decref(object);
     free(text);
+    const struct known_concern *outage = concerns_find_listed_outage(memory);
+    if (outage)
+        writer_adopt_outage(agent, (struct instant){outage->since_ms});
 }
 
 void concerns_destroy(struct agent *agent)
@@ -335,6 +286,8 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     }
     memcpy(memory->now, now, kept * sizeof *now);
     memory->count = kept;
+    if (concerns_find_listed_outage(memory))
+        writer_take_event(agent, (struct vitals_event){.kind = VITALS_CRITICAL});
     if (changed)
         save_concern_memory(agent);
 }

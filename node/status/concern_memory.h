@@ -1,8 +1,7 @@
-/* The remembered concerns, which concern_memory.c keeps and concern_standing.c reads. */
+/* The remembered concerns, which concern_memory.c stores and concern_keep.c reads. No check does. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_MEMORY_H
 #define STAGGER_NODE_STATUS_CONCERN_MEMORY_H
 
-#include "node/guard/loaded.h"
 #include "node/status/concern.h"
 
 struct known_concern {
@@ -14,7 +13,6 @@ struct known_concern {
     bool cancelled; /* the upgrade that it was about */
     int64_t since_ms;
     int64_t listed_ms;      /* since when it is in the list */
-    int64_t returns_ms;     /* since when it is fixed, 0: it is not */
     int64_t due_ms;         /* of the upgrade that it is about, 0: none is known */
     int64_t ended_ms;       /* 0 while it is active */
     enum problem_code code; /* PROBLEM_NONE: an earlier release has stored it */
@@ -25,7 +23,6 @@ struct known_concern {
 };
 
 struct concern_memory {
-    struct loaded loaded;                   /* it has a file of its own */
     struct known_concern now[CONCERNS_MAX]; /* the listed ones first */
     uint32_t count;
     struct known_concern past[CONCERNS_PAST]; /* the latest first */
@@ -35,9 +32,7 @@ struct concern_memory {
 const struct known_concern *concerns_find_remembered(const struct agent *agent,
                                                      enum problem_code code, const char *subject);
 
-/* Returns an outage whose end nothing has shown, or NULL. Outside of a repair, one of the previous
- * agent is left to concerns_add_from_before_restart(). */
-const struct known_concern *concerns_find_standing_outage(const struct agent *agent,
-                                                          const struct concerns *all);
+/* Returns the outage that was in the latest list, or NULL. `memory` can be NULL. */
+const struct known_concern *concerns_find_listed_outage(const struct concern_memory *memory);
 
 #endif

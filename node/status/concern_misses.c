@@ -11,7 +11,6 @@
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/status/symptoms.h"
 #include "proto/base/shown.h"
 
 #define NEAR_JAIL 4     /* jail is near when one in so many of the forgiven blocks is left */
@@ -24,15 +23,17 @@
 void status_explain_missing_signatures(const struct agent *agent, bool at_all, struct advice cure,
                                        struct problem *problem)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
     const struct shell_line log = remedy_make_log_command(agent->settings);
-    uint64_t head = guard_chain_height(agent);
+    uint64_t head = vitals_find_head(&agent->vitals);
     /* A small lag is enough to cost every signature, and a restart would only add to it. */
-    uint64_t most = at_all && !guard_is_node_stalled(agent) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
-    if (own->ours && own->latest.n + most < head) {
-        problem_explain(problem, "its node is %" PRIu64 " blocks behind%s", head - own->latest.n,
-                        guard_is_node_stalled(agent) ? ""
-                                                     : ", and signs again when it has caught up");
+    uint64_t most =
+        at_all && !vitals_is_node_stalled(&agent->vitals) ? VOTING_LAG : CONCERN_BEHIND_BLOCKS;
+    if (vitals_has_any_answer(&agent->vitals) && vitals_get_height(&agent->vitals) + most < head) {
+        problem_explain(problem, "its node is %" PRIu64 " blocks behind%s",
+                        head - vitals_get_height(&agent->vitals),
+                        vitals_is_node_stalled(&agent->vitals)
+                            ? ""
+                            : ", and signs again when it has caught up");
         status_explain_peers(agent, problem);
         problem_advise(problem, remedy_advise_log(agent->settings));
     } else if (at_all) {
@@ -130,14 +131,15 @@ void concerns_check_missed_blocks(const struct agent *agent, struct concerns *al
 static int64_t measure_near_jail_ms(const struct agent *agent)
 {
     const struct jail_distance jail = status_find_jail_distance(agent);
-    bool has_penalty = problem_get_row(concern_find_recent(agent, MESSAGE_AWAY))->is_penalty;
+    bool was_out_of_set = agent->alarm.jail_clock.is_out_of_set;
     if (agent->alarm.jail_answer == JAIL_NEAR_IN_WORK)
         return jail_clock_measure_left_ms(&agent->alarm.jail_clock);
     if (jail.limit_ms == 0 || !settings_watches_only(agent->settings) ||
-        (has_penalty && !agent_is_ready(agent)) || guard_judge_chain(agent) == VERDICT_CHAIN_HALTED)
+        (was_out_of_set && !agent_is_ready(agent)) ||
+        vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED)
         return -1;
     /* The view lacks the missed blocks if the absent node is its only source. */
-    bool is_stopped = ((agent_is_away(agent) && !status_node_answers(agent)) ||
+    bool is_stopped = ((agent_is_away(agent) && !agent->vitals.run.answers) ||
                        agent->core.memory.state == COORD_SYNCING) &&
                       !settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON) &&
                       !status_does_spare_sign(agent);
@@ -234,7 +236,8 @@ void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
     const struct concern *listed = concerns_find_case(all, PROBLEM_MISSES_MOST);
     bool says_more = listed && listed->level == MESSAGE_CRITICAL && listed->problem.stage > 0;
     bool is_explained = concerns_find_outage(all) || is_signature_awaited(all);
-    bool has_ceased = misses_have_ceased(&agent->alarm.misses.rule) && !agent->alarm.is_silent;
+    bool has_ceased =
+        misses_have_ceased(&agent->alarm.misses.rule) && !vitals_is_node_silent(&agent->vitals);
     if (answer == MISSES_RECURRING && has_ceased && !is_explained)
         report_past_misses(agent, all);
     else if (answer == MISSES_RECURRING ? !says_more : answer == MISSES_IN_A_ROW && !is_explained)
@@ -284,7 +287,7 @@ void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *a
 {
     const struct agent_alarm *alarm = &agent->alarm;
     int64_t jail_ms = measure_paged_jail_ms(agent), now_ms = zclock_mono();
-    if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - alarm->started_ms >= READ_MS)) {
+    if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - agent->vitals.opened_ms >= READ_MS)) {
         struct concern *listed = concerns_find_case(all, PROBLEM_NEAR_JAIL);
         end_delay(listed ? listed : report_near_jail(agent, jail_ms, all));
     }
@@ -298,7 +301,7 @@ void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *a
     bool misses_most = answer != MISSES_FEW && alarm->misses.critical_ms != 0 &&
                        now_ms - alarm->misses.critical_ms >= MESSAGE_SETTLE_MS;
     /* An agent whose only source is down sees no blocks, and has only the last alarm. */
-    bool is_unseen = alarm->answer == ALARM_RINGS && !alarm_watches_sentry(agent) && cause &&
+    bool is_unseen = alarm->answer == ALARM_RINGS && !vitals_is_follower(&agent->vitals) && cause &&
                      cause->listed_ms >= PROBLEM_DOWN_SETTLE_MS;
     if (!misses_most && !is_unseen)
         return;

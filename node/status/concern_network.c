@@ -8,11 +8,11 @@
 #include "node/rollcall/rollcall.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
-#include "node/status/concern_standing.h"
+#include "node/status/concern_keep.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/upgrade/situation.h"
 
 #define ALONE_MS 60000
@@ -24,7 +24,7 @@
 static uint64_t find_height_ahead(const struct agent *agent, uint64_t ours)
 {
     const struct coord_peers *peers = &agent->core.peers;
-    uint64_t seen = guard_chain_height(agent);
+    uint64_t seen = vitals_find_head(&agent->vitals);
     if (peers->known && peers->head.n > seen)
         seen = peers->head.n;
     return seen > ours + 1 ? seen : 0;
@@ -37,13 +37,13 @@ static bool can_hear_others(const struct agent *agent)
     for (uint32_t i = 1; all && i < all->count; i++)
         if (witness_is_other_current(agent, i))
             return true;
-    return guard_is_halt_proven(agent) ||
+    return vitals_is_halt_proven(&agent->vitals) ||
            (agent->core.peers.known && agent->gossip && gossip_stats(agent->gossip).bound > 0);
 }
 
 static bool has_witnesses(const struct agent *agent)
 {
-    return can_hear_others(agent) || witness_count_peers(agent) > 0;
+    return can_hear_others(agent) || vitals_count_peers(&agent->vitals) > 0;
 }
 
 /* Returns the validator's moniker, or else the start of its address, written to `text`. */
@@ -95,7 +95,7 @@ static struct problem explain_busy_node(const struct agent *agent)
 /* Returns the node's latest block. The agent might not have read so far. */
 static uint64_t find_node_height(const struct agent *agent)
 {
-    uint64_t read = view_head(agent_view(agent)).n, shown = agent->guard.progress.height;
+    uint64_t read = view_head(agent_view(agent)).n, shown = vitals_get_height(&agent->vitals);
     return shown > read ? shown : read;
 }
 
@@ -104,8 +104,9 @@ static uint64_t find_node_height(const struct agent *agent)
  * signing state is named, since nothing proves a halt. */
 static struct advice advise_on_lone_node(const struct agent *agent)
 {
-    bool was_restarted = status_measure_start_ms(agent) < alarm_measure_evidence_ms(agent);
-    if (witness_count_peers(agent) != 0)
+    bool was_restarted =
+        vitals_measure_start_ms(&agent->vitals) < vitals_measure_evidence_ms(&agent->vitals);
+    if (vitals_count_peers(&agent->vitals) != 0)
         return advice_add_condition("check this host's network, and its node; ",
                                     advise_restart(agent));
     if (!was_restarted || rpc_endpoint_count(agent->rpc) > 1)
@@ -151,10 +152,10 @@ static struct problem explain_no_blocks(const struct agent *agent)
     uint64_t head = find_node_height(agent), theirs = find_height_ahead(agent, head);
     if (theirs > 0)
         return explain_node_left_behind(agent, head, theirs);
-    if (guard_is_node_executing(agent))
+    if (vitals_is_node_executing(&agent->vitals))
         return explain_busy_node(agent);
-    return guard_is_halt_proven(agent) ? explain_stopped_chain(agent)
-                                       : explain_unclear_silence(agent, head);
+    return vitals_is_halt_proven(&agent->vitals) ? explain_stopped_chain(agent)
+                                                 : explain_unclear_silence(agent, head);
 }
 
 /* Returns for how long no block has come, if that is too long, or else 0. On a chain that can idle
@@ -164,11 +165,11 @@ static int64_t measure_silence_ms(const struct agent *agent)
 {
     int64_t silent_ms = agent_silent_ms(agent, HALTED_MS);
     int64_t halt_ms = rollcall_get_halt_ms(agent->rollcall);
-    int64_t still_ms = zclock_mono() - agent->guard.progress.height_ms;
+    int64_t still_ms = zclock_mono() - agent->vitals.run.height_ms;
     bool is_fed = zclock_mono() - agent->follow.block_seen_ms < HALTED_MS; /* by chain.others */
     if (silent_ms > 0 || !agent_may_idle(agent))
         return silent_ms;
-    if (!is_fed && still_ms > HALTED_MS && guard_is_left_behind(agent))
+    if (!is_fed && still_ms > HALTED_MS && vitals_is_left_behind(&agent->vitals))
         return still_ms;
     if (halt_ms <= HALTED_MS)
         return 0;
@@ -180,7 +181,8 @@ static int64_t measure_silence_ms(const struct agent *agent)
  * confirm a halt. */
 static bool awaits_witnesses(const struct agent *agent)
 {
-    return has_witnesses(agent) && !guard_is_halt_proven(agent) && !guard_is_node_stalled(agent) &&
+    return has_witnesses(agent) && !vitals_is_halt_proven(&agent->vitals) &&
+           !vitals_is_node_stalled(&agent->vitals) &&
            find_height_ahead(agent, view_head(agent_view(agent)).n) == 0;
 }
 
@@ -188,9 +190,10 @@ static bool awaits_witnesses(const struct agent *agent)
  * work. */
 static bool is_node_returning(const struct agent *agent)
 {
-    bool is_behind = agent->guard.progress.catches_up || !guard_is_node_stalled(agent) ||
+    bool is_behind = agent->vitals.run.answer.is_catching_up ||
+                     !vitals_is_node_stalled(&agent->vitals) ||
                      find_height_ahead(agent, view_head(agent_view(agent)).n) > 0;
-    return is_behind && planned_explains_absence(agent) && !guard_is_halt_proven(agent);
+    return is_behind && planned_explains_absence(agent) && !vitals_is_halt_proven(&agent->vitals);
 }
 
 /* Adds a concern if no new blocks come, unless a planned halt, planned work or a failure of the
@@ -198,9 +201,11 @@ static bool is_node_returning(const struct agent *agent)
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
     int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
-    bool tells = !situation_is_chain_halted(agent, HALT_LIKELY) && status_node_answers(agent);
-    concern_mark_known(all, MESSAGE_HALTED, agent->follow.ready && tells && silent_ms == 0);
-    bool is_reading_behind = silent_ms > 0 && !guard_is_node_stalled(agent) &&
+    bool tells = !situation_is_chain_halted(agent, HALT_LIKELY) && agent->vitals.run.answers;
+    concern_mark_known(all, MESSAGE_HALTED,
+                       agent->follow.ready && tells && silent_ms == 0 &&
+                           !vitals_does_halt_stand(&agent->vitals));
+    bool is_reading_behind = silent_ms > 0 && !vitals_is_node_stalled(&agent->vitals) &&
                              find_node_height(agent) > view_head(agent_view(agent)).n;
     if (silent_ms > 0 && tells && !is_reading_behind && !awaits_witnesses(agent) &&
         !is_node_returning(agent) &&
@@ -304,7 +309,7 @@ static void check_gossip(const struct agent *agent, struct concerns *all)
         concern_keep_open(agent, all, PROBLEM_CHARTERS_DIFFER, "");
         concern_keep_open(agent, all, PROBLEM_GOSSIP_ALONE, "");
     }
-    if (stats.bound == 0 && stats.silent_ms > ALONE_MS && status_node_answers(agent) &&
+    if (stats.bound == 0 && stats.silent_ms > ALONE_MS && agent->vitals.run.answers &&
         !concern_has_node_error(all) &&
         settings_list(agent->settings, SETTING_GOSSIP_SEEDS, seeds) > 0) {
         struct problem problem =

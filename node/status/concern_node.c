@@ -9,8 +9,6 @@
 #include "node/base/phrase.h"
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
-#include "node/guard/witness.h"
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
 #include "node/backup/folder.h"
@@ -20,7 +18,6 @@
 #include "node/status/concern_agreed.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/status/symptoms.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
 #include "node/upgrade/missed_fork.h"
@@ -32,7 +29,7 @@
 #define HANGS_BLOCKS 2        /* the lag at which a node that signs nothing counts as hanging */
 
 /* Reports that the node signs with a different consensus key from this validator's. */
-static void report_wrong_key(const struct agent *agent, const struct feed_own *own,
+static void report_wrong_key(const struct agent *agent, const struct vitals_answer *own,
                              struct concerns *all)
 {
     bool is_open = settings_watches_only(agent->settings);
@@ -105,12 +102,8 @@ static void report_missed_fork(const struct agent *agent, struct concerns *all)
  * an upgrade of the agent's. Returns NULL if it has not. */
 static const char *find_new_chain(const struct agent *agent)
 {
-    const struct chain_comparison *all = agent->chain ? chain_comparison(agent->chain) : NULL;
-    if (!all || all->count == 0 || all->witnesses[0].verdict != CHAIN_FOREIGN ||
-        !agent->self.known || (agent->feed && feed_own(agent->feed)->answers))
-        return NULL;
-    const char *id = all->witnesses[0].status.chain_id;
-    return strcmp(id, agent->self.chain_id) != 0 && !halt_begins_chain(agent, id) ? id : NULL;
+    const char *id = agent->vitals.run.foreign_chain;
+    return *id && !halt_begins_chain(agent, id) ? id : NULL;
 }
 
 /* Returns whether a node of chain.others answers for a chain other than `id`. */
@@ -149,8 +142,8 @@ static void report_new_chain(const struct agent *agent, const char *id, struct c
 static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t head, bool silent,
                             struct concerns *all)
 {
-    bool hangs = silent || status_is_sync_stalled(agent) ||
-                 (agent_is_follower(agent) && guard_is_node_stalled(agent));
+    bool hangs = silent || vitals_is_sync_stalled(&agent->vitals) ||
+                 (agent_is_follower(agent) && vitals_is_node_stalled(&agent->vitals));
     struct problem problem = problem_make(hangs ? PROBLEM_NODE_STUCK : PROBLEM_NODE_LAGS);
     problem_explain(
         &problem, "it %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching up",
@@ -158,7 +151,7 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
     status_explain_peers(agent, &problem);
     if (hangs)
         problem_advise(&problem,
-                       advice_add_condition(witness_count_peers(agent) == 0
+                       advice_add_condition(vitals_count_peers(&agent->vitals) == 0
                                                 ? "check that its sentries or other peers run; if "
                                                   "they do, "
                                                 : "",
@@ -172,40 +165,41 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
 /* Reports a node that has stopped at its halt-height, has missed an upgrade, or is behind and not
  * catching up. A smaller lag counts if it signs nothing; one that signs might only be slow to
  * report. The height shows whether it is catching up, whatever the node says. */
-static void check_node_lag(const struct agent *agent, const struct feed_own *own,
+static void check_node_lag(const struct agent *agent, const struct vitals_answer *own,
                            struct concerns *all)
 {
-    uint64_t head = guard_chain_height(agent);
-    bool is_unseen = head > feed_head(agent->feed).n; /* only its peers know these blocks */
+    uint64_t head = vitals_find_head(&agent->vitals);
+    bool is_unseen = head > agent->vitals.facts.feed.head; /* only its peers know these blocks */
     bool silent = agent_is_ready(agent) && agent_in_set(agent) &&
                   (is_unseen || !view_live(agent_view(agent), agent->core.self));
     uint64_t most = silent ? HANGS_BLOCKS : CONCERN_BEHIND_BLOCKS;
-    bool fresh = zclock_mono() - own->seen_ms < HALTED_MS; /* what it told before is outdated */
+    bool fresh = zclock_mono() - agent->vitals.run.answered_ms <
+                 HALTED_MS; /* what it told before is outdated */
     /* A node that gains on the chain takes its blocks in bursts, and one that has just gone back
      * has had no time to. */
-    int64_t moved_ms = agent->guard.progress.height_ms;
-    bool has_risen = guard_is_node_rising(agent) || own->latest.n != agent->guard.progress.height ||
-                     is_recent(moved_ms, BURST_GAP_MS);
-    bool rests = is_unseen ? guard_is_node_stalled(agent) : !has_risen;
-    bool is_syncing = own->catching_up && !status_is_sync_stalled(agent);
-    bool lags = fresh && !is_syncing && rests && own->latest.n + most < head;
+    int64_t moved_ms = agent->vitals.run.height_ms;
+    bool has_risen = vitals_is_node_rising(&agent->vitals) || is_recent(moved_ms, BURST_GAP_MS);
+    bool rests = is_unseen ? vitals_is_node_stalled(&agent->vitals) : !has_risen;
+    bool is_syncing = own->is_catching_up && !vitals_is_sync_stalled(&agent->vitals);
+    bool lags = fresh && !is_syncing && rests && own->block.height + most < head;
     const char *missed = agent->node.missed;
     struct problem problem;
-    if (status_explain_own_halt(agent, own->latest.n, &problem)) {
+    if (status_explain_own_halt(agent, own->block.height, &problem)) {
         concern_add(agent, all, MESSAGE_CRITICAL, problem);
     } else if (lags && *missed) {
         report_missed_upgrade(agent, missed, false, all);
     } else if (lags && !planned_explains_absence(agent)) {
-        report_node_lag(agent, own->latest.n, head, silent, all);
+        report_node_lag(agent, own->block.height, head, silent, all);
     }
 }
 
-static void report_fork(const struct agent *agent, const struct feed_own *own, struct concerns *all)
+static void report_fork(const struct agent *agent, const struct vitals_answer *own,
+                        struct concerns *all)
 {
     struct problem problem = problem_make(PROBLEM_NODE_ON_FORK);
     problem_explain(&problem,
                     "%s has a different block %" PRIu64 " from the verified chain of the others",
-                    rpc_endpoint_url(agent->rpc, 0), own->latest.n);
+                    rpc_endpoint_url(agent->rpc, 0), own->block.height);
     problem_advise(&problem, advice_say("restore the node from a snapshot"));
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
@@ -213,15 +207,15 @@ static void report_fork(const struct agent *agent, const struct feed_own *own, s
 /* Checks that a node that answers has the right key, is not on a fork, and does not lag. */
 static void check_node_blocks(const struct agent *agent, struct concerns *all)
 {
-    const struct feed_own *own = feed_own(agent->feed);
-    if (!own->answers || !own->ours)
+    const struct vitals_answer *own = &agent->vitals.run.answer;
+    if (!agent->vitals.run.answers)
         return;
     bool is_other_key = !agent_is_own_validator(agent, own->address);
     if (is_other_key && chain_record_at(agent_facts(agent), own->address))
         report_wrong_key(agent, own, all);
     else if (is_other_key)
         report_unknown_key(agent, all);
-    if (own->conflict)
+    if (agent->vitals.facts.feed.has_conflict)
         report_fork(agent, own, all);
     else if (!agent->follow.halted && !concern_has_node_error(all))
         check_node_lag(agent, own, all);
@@ -232,8 +226,9 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
 /* Returns the wall time since which the node has not answered, or 0. */
 static int64_t get_down_since_ms(const struct agent *agent)
 {
-    int64_t gone_ms = agent->node.gone_ms;
-    return gone_ms > 0 ? agent_now().ms - (zclock_mono() - gone_ms) : 0;
+    const struct vitals *vitals = &agent->vitals;
+    int64_t unanswered_ms = vitals_measure_unanswered_ms(vitals);
+    return unanswered_ms > 0 ? vitals->now.ms - unanswered_ms : 0;
 }
 
 /* Reports that the operator must restore or reset the signing state. The remedy is the choice
@@ -290,8 +285,8 @@ static bool has_room_again(const struct agent *agent)
 {
     char folder[PLACE_MAX];
     return find_data_folder(agent, folder) && access(folder, F_OK) == 0 &&
-           !find_full_folder(agent, folder) && !guard_is_crashing(agent) &&
-           !phrase_is_in(agent->guard.cause.line.text, PHRASE_QUOTA_EXCEEDED);
+           !find_full_folder(agent, folder) && !vitals_is_crashing(&agent->vitals) &&
+           !phrase_is_in(vitals_get_failure(&agent->vitals)->line.text, PHRASE_QUOTA_EXCEEDED);
 }
 
 /* Advises making room, and the restart without which a node that has caught the error stays
@@ -316,8 +311,8 @@ static void check_room_of_silent_node(const struct agent *agent, struct concerns
     struct free_space space;
     char figures[FAULT_MAX];
     bool has_node;
-    if (!agent->alarm.is_silent || alarm_is_excuse(agent->alarm.answer) ||
-        !status_node_answers(agent) || !free_space_find_least(agent->settings, &space, &has_node) ||
+    if (!vitals_is_node_silent(&agent->vitals) || alarm_is_excuse(agent->alarm.answer) ||
+        !agent->vitals.run.answers || !free_space_find_least(agent->settings, &space, &has_node) ||
         strcmp(space.folder, agent_dir(agent)) == 0 || !free_space_is_used_up(&space) ||
         (!space.is_of_inodes && space.free_bytes >= WRITE_BYTES))
         return;
@@ -368,12 +363,12 @@ static void advise_on_failure(const struct agent *agent, enum failure_kind kind,
 bool status_is_hash_disputed(const struct agent *agent)
 {
     const struct guard_cause *cause = &agent->guard.cause;
-    bool rejects =
-        cause->line.kind == FAILURE_WRONG_HASH ||
-        (cause->line.kind == FAILURE_NONE && cause->rejection.kind == FAILURE_WRONG_HASH);
-    return rejects && status_node_answers(agent) &&
-           guard_judge_chain(agent) == VERDICT_CHAIN_HALTED &&
-           guard_chain_height(agent) <= agent->guard.progress.height + 1;
+    bool rejects = vitals_get_failure_kind(&agent->vitals) == FAILURE_WRONG_HASH ||
+                   (vitals_get_failure_kind(&agent->vitals) == FAILURE_NONE &&
+                    cause->rejection.kind == FAILURE_WRONG_HASH);
+    return rejects && agent->vitals.run.answers &&
+           vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED &&
+           vitals_find_head(&agent->vitals) <= vitals_get_height(&agent->vitals) + 1;
 }
 
 /* Reports the failure that the node's log shows, with its remedy. */
@@ -383,9 +378,9 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
                                               [FAILURE_NEEDS_UPGRADE] = PROBLEM_CONSENSUS_FAILURE,
                                               [FAILURE_WRONG_HASH] = PROBLEM_WRONG_HASH,
                                               [FAILURE_DISK_FULL] = PROBLEM_NODE_DISK_FULL};
-    const struct guard_cause *known = &agent->guard.cause;
+    const struct failure_line *logged = &vitals_get_failure(&agent->vitals)->line;
     const struct failure_line *cause =
-        known->line.kind != FAILURE_NONE ? &known->line : &known->rejection;
+        logged->kind != FAILURE_NONE ? logged : &agent->guard.cause.rejection;
     struct problem problem = problem_make(codes[cause->kind]);
     if (cause->kind == FAILURE_DISK_FULL && has_room_again(agent)) {
         problem.code = PROBLEM_NODE_DISK_WAS_FULL;
@@ -417,7 +412,7 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
  * is left to the upgrade's concerns. No waiting ends a dispute about the app hash. */
 static bool has_logged_failure(const struct agent *agent)
 {
-    enum failure_kind kind = agent->guard.cause.line.kind;
+    enum failure_kind kind = vitals_get_failure_kind(&agent->vitals);
     bool is_planned = agent->node.halted || *agent->node.missed || agent->follow.halted;
     return !agent->instance.suspended && !agent_is_in_maintenance(agent) &&
            (kind >= FAILURE_WRONG_HASH || status_is_hash_disputed(agent) ||
@@ -427,10 +422,9 @@ static bool has_logged_failure(const struct agent *agent)
 /* Reports that the node lacks its remote signer. A node that nothing restarts needs a start too. */
 static void report_missing_signer(const struct agent *agent, struct concerns *all)
 {
-    const char *line = agent->guard.cause.signer.line;
-    bool stays_down = agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN &&
-                      agent_is_idle(agent) && !guard_is_on_trial(agent) &&
-                      !agent_node_is_upgrading(agent);
+    const char *line = vitals_get_complaint(&agent->vitals)->line;
+    bool stays_down = agent->vitals.process.state == VITALS_PROCESS_DOWN && agent_is_idle(agent) &&
+                      !guard_is_on_trial(agent) && !agent_node_is_upgrading(agent);
     const struct advice next =
         stays_down ? advise_start(agent) : remedy_advise_log(agent->settings);
     const char *repair =
@@ -477,9 +471,10 @@ static void advise_on_agent_trouble(const struct agent *agent, struct problem *p
 static const char *find_agent_trouble(const struct agent *agent)
 {
     const struct agent_log *log = &agent->log;
-    bool lacks_node = !status_node_answers(agent) || agent->guard.progress.catches_up;
-    bool is_joining = status_node_answers(agent) &&
-                      status_measure_start_ms(agent) < WORK_START_MS && !*find_obstacle(agent);
+    bool lacks_node = !agent->vitals.run.answers || agent->vitals.run.answer.is_catching_up;
+    bool is_joining = agent->vitals.run.answers &&
+                      vitals_measure_start_ms(&agent->vitals) < WORK_START_MS &&
+                      !*find_obstacle(agent);
     bool is_absence_known = planned_explains_absence(agent) || status_is_node_starting(agent) ||
                             is_joining || (agent->alarm.work.is_repair && agent_is_away(agent));
     if (!agent->follow.ready && lacks_node && is_absence_known)
@@ -500,7 +495,7 @@ static void report_agent_trouble(const struct agent *agent, const char *trouble,
     bool is_away = agent->turn.started && !coord_between_turns(agent->core.memory.state);
     bool is_of_request = !*find_obstacle(agent) && agent->self.known;
     struct problem problem = problem_make_because(PROBLEM_AGENT_BLOCKED, trouble);
-    if (is_of_request && !status_node_answers(agent))
+    if (is_of_request && !agent->vitals.run.answers)
         problem.code = PROBLEM_AGENT_LACKS_NODE;
     else if (is_of_request && agent->follow.stage == AGENT_READING)
         problem.code = PROBLEM_AGENT_LACKS_BLOCKS;
@@ -511,7 +506,7 @@ static void report_agent_trouble(const struct agent *agent, const char *trouble,
 static void report_silent_rpc(const struct agent *agent, struct concerns *all)
 {
     struct problem problem = problem_make(PROBLEM_RPC_SILENT);
-    problem_quote(&problem, QUOTE_SOURCE, feed_own(agent->feed)->why);
+    problem_quote(&problem, QUOTE_SOURCE, agent->vitals.run.why_silent);
     problem_advise(&problem, advice_say("check chain.node, and the node's RPC"));
     problem_warn(&problem, "the agent starts no turns until it answers");
     concern_add(agent, all, MESSAGE_WARNING, problem);
@@ -538,14 +533,15 @@ static bool is_start_ordinary(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     return status_is_node_starting(agent) && !planned_explains_absence(agent) &&
-           status_measure_unanswered_ms(agent) < WORK_START_MS && agent->guard.cause.exits == 0 &&
-           !alarm->work.is_repair && alarm->answer != ALARM_RINGS;
+           vitals_measure_unanswered_ms(&agent->vitals) < WORK_START_MS &&
+           agent->vitals.exits.without_block == 0 && !alarm->work.is_repair &&
+           alarm->answer != ALARM_RINGS;
 }
 
 /* Shows that the node is starting. It is a warning once the validator is known to miss blocks. */
 static void report_starting_node(const struct agent *agent, struct concerns *all)
 {
-    bool is_missed = agent->alarm.is_silent && agent->alarm.answer != ALARM_STARTING;
+    bool is_missed = vitals_is_node_silent(&agent->vitals) && agent->alarm.answer != ALARM_STARTING;
     concern_add(agent, all, is_missed ? MESSAGE_WARNING : MESSAGE_INFO, status_explain_start(agent))
         ->settle_ms = PROBLEM_NEVER_SENT;
 }
@@ -555,7 +551,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
     bool ours = !agent->instance.suspended && !agent->follow.halted;
     const char *waits = find_agent_trouble(agent), *new_chain = ours ? find_new_chain(agent) : NULL;
     struct problem problem;
-    concern_mark_known(all, MESSAGE_NODE, health_judge_node(agent).is_proven);
+    concern_mark_known(all, MESSAGE_NODE, guard_judge_health(agent).is_proven);
     check_agent_disk(agent, all);
     bool down = ours && status_explain_node_down(agent, false, &problem);
     if (guard_signs_elsewhere(agent))
@@ -568,7 +564,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_lowered_signing_state(agent, all);
     else if (has_logged_failure(agent))
         report_logged_failure(agent, all);
-    else if (guard_is_signer_away(agent) && !agent->instance.suspended)
+    else if (vitals_is_signer_away(&agent->vitals) && !agent->instance.suspended)
         report_missing_signer(agent, all);
     else if (down && *agent->node.missed && !status_is_node_worked_on(agent))
         report_missed_upgrade(agent, agent->node.missed, true, all);
@@ -576,7 +572,7 @@ void concerns_check_node(const struct agent *agent, struct concerns *all)
         report_starting_node(agent, all);
     else if (down)
         concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
-    else if (ours && status_signs_without_rpc(agent))
+    else if (ours && vitals_signs_without_rpc(&agent->vitals))
         report_silent_rpc(agent, all);
     else if (ours && *waits && !status_is_outside_at_start(agent))
         report_agent_trouble(agent, waits, all);

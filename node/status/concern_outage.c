@@ -7,15 +7,14 @@
 #include "node/guard/last_words.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/concern_keep.h"
 #include "node/status/concern_misses.h"
-#include "node/status/concern_standing.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 
-#define DOWN_MS 15000        /* without an answer, after which a node counts as down */
 #define CRASH_MS 45000       /* a node that answers again within this time pages no one */
 #define ASK_WHY_MS 15000     /* in which a new agent learns why the validator is out of the set */
-#define EXITS_MS 900000      /* ALARM_EXITS_KEPT exits within this time are too many */
+#define EXITS_MS 900000      /* VITALS_EXITS_KEPT exits within this time are too many */
 #define FRESH_EXIT_MS 120000 /* after a longer run, they are only a warning */
 
 /* Reports a node that has not worked when its repair began, if nothing had been reported by
@@ -30,13 +29,14 @@ static void report_node_in_repair(const struct agent *agent, struct concerns *al
 /* Reports a node that keeps dying. It might return too quickly for any other concern. */
 static void check_repeated_exits(const struct agent *agent, struct concerns *all)
 {
-    const int64_t *exits_ms = agent->alarm.exits.at_ms, first_ms = exits_ms[ALARM_EXITS_KEPT - 1];
+    const int64_t *exits_ms = agent->vitals.exits.unasked_ms,
+                  first_ms = exits_ms[VITALS_EXITS_KEPT - 1];
     char span[INPUT_DURATION_MAX];
     if (first_ms == 0 || zclock_mono() - first_ms >= EXITS_MS)
         return;
     bool is_fresh = zclock_mono() - exits_ms[0] < FRESH_EXIT_MS;
     struct problem problem = problem_make(PROBLEM_NODE_EXITS);
-    problem_explain(&problem, "%d times within %s", ALARM_EXITS_KEPT,
+    problem_explain(&problem, "%d times within %s", VITALS_EXITS_KEPT,
                     concern_format_duration(exits_ms[0] - first_ms, span));
     last_words_explain(&problem, agent->guard.cause.last_exit, &agent->guard.last_words.words);
     problem_advise(&problem, advice_say("check whether the host runs out of memory, or something "
@@ -51,52 +51,64 @@ static void check_repeated_exits(const struct agent *agent, struct concerns *all
 /* Returns whether the node is on its way back: it starts, loads its data or catches up. */
 static bool is_node_mending(const struct agent *agent)
 {
-    if (guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE ||
-        guard_is_signer_away(agent) || guard_awaits_key_release(agent))
+    if (vitals_is_crashing(&agent->vitals) ||
+        vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
+        vitals_is_signer_away(&agent->vitals) || guard_awaits_key_release(agent))
         return false;
-    if (!status_node_answers(agent))
-        return status_is_node_starting(agent) || agent->alarm.is_loading;
-    int64_t start_ms = status_measure_start_ms(agent);
-    bool catches_up = guard_is_node_rising(agent) &&
-                      (agent->guard.progress.catches_up || guard_is_far_behind(agent));
-    return start_ms < alarm_measure_evidence_ms(agent) && (start_ms < WORK_START_MS || catches_up);
+    if (!agent->vitals.run.answers)
+        return status_is_node_starting(agent) || guard_is_node_loading(agent);
+    int64_t start_ms = vitals_measure_start_ms(&agent->vitals);
+    bool catches_up =
+        vitals_is_node_rising(&agent->vitals) &&
+        (agent->vitals.run.answer.is_catching_up || vitals_is_far_behind(&agent->vitals));
+    return start_ms < vitals_measure_evidence_ms(&agent->vitals) &&
+           (start_ms < WORK_START_MS || catches_up);
 }
 
-/* Returns whether a node that is meant to run gives no sign of life. A further start is none. */
-static bool is_node_still_away(const struct agent *agent)
-{
-    return !status_node_answers(agent) && !status_signs_without_rpc(agent) &&
-           !agent_is_in_maintenance(agent);
-}
-
-/* Keeps an outage in the list although a repair or a restart has removed its symptom. An upgrade's
- * step and its migration are watched by the last alarm, which takes their progress as evidence. */
-static void keep_outage_listed(const struct agent *agent, struct concerns *all)
+/* Reports a repair whose node is away, if no earlier concern says why it was needed. */
+static void check_repair(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    if (agent->instance.suspended || guard_signs_elsewhere(agent))
-        return;
-    if (!concerns_find_outage(all) && concerns_await_signature(agent))
-        concerns_add_standing_outage(agent, all);
-    if (alarm->answer == ALARM_MIGRATION || alarm->answer == ALARM_UPGRADE_STEP)
-        return;
-    if (!concerns_find_outage(all) && (alarm->work.is_repair || is_node_still_away(agent)))
-        concerns_add_standing_outage(agent, all);
-    if (!concerns_find_outage(all) && alarm->work.is_repair && alarm->work.task != WORK_NONE &&
-        !status_node_answers(agent) &&
-        (alarm->is_silent || planned_measure_work_ms(agent) >= DOWN_MS))
+    bool is_in_repair = alarm->work.is_repair && alarm->work.task != WORK_NONE;
+    bool is_upgrading = agent->instance.suspended || alarm->answer == ALARM_MIGRATION ||
+                        alarm->answer == ALARM_UPGRADE_STEP;
+    bool is_late =
+        vitals_is_node_silent(&agent->vitals) ||
+        planned_measure_work_ms(agent) >= vitals_get_limit_ms(&agent->vitals, VITALS_DOWN_LIMIT);
+    if (is_in_repair && is_late && !is_upgrading && !agent->vitals.run.answers &&
+        !guard_signs_elsewhere(agent) && !concerns_find_outage(all))
         report_node_in_repair(agent, all);
+}
+
+bool status_is_back_in_halt(const struct agent *agent)
+{
+    return vitals_has_voted_in_halt(&agent->vitals) && !agent_is_in_maintenance(agent);
+}
+
+bool status_has_outage(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const struct coord_self *own = &agent->core.own;
+    bool has_penalty = status_is_known_out_of_set(agent) && own->known &&
+                       (own->status == COORD_JAILED || own->status == COORD_INACTIVE);
+    bool has_chain_stopped = vitals->run.answers && vitals->facts.feed.still_ms > 0 &&
+                             !agent_node_or_chain_is_upgrading(agent);
+    const struct misses *misses = &agent->alarm.misses.rule;
+    bool misses_most = misses->answer == MISSES_RECURRING && !misses_have_ceased(misses);
+    return vitals->outage.was_critical || has_penalty || has_chain_stopped || misses_most;
 }
 
 void concerns_check_outage(const struct agent *agent, struct concerns *all)
 {
-    bool is_back = concerns_is_back_in_halt(agent) && !guard_signs_elsewhere(agent);
+    bool is_back = status_is_back_in_halt(agent) && !guard_signs_elsewhere(agent);
     concern_mark_known(all, MESSAGE_NODE, is_back);
     concern_mark_known(all, MESSAGE_AWAY, is_back);
     concern_mark_known(all, MESSAGE_SIGNING, is_back);
-    keep_outage_listed(agent, all);
+    concerns_keep_sequels(agent, all);
+    concerns_keep_outage(agent, all);
+    check_repair(agent, all);
     concerns_check_alarm(agent, all);
-    concerns_add_from_before_restart(agent, all);
+    concerns_keep_from_before_restart(agent, all);
     concerns_check_most_missed(agent, all);
     check_repeated_exits(agent, all);
     concerns_check_first_evidence(agent, all);
@@ -147,7 +159,7 @@ void concerns_repeat_for_kind(struct concerns *all, struct concern original,
 /* Returns whether the node has ceased to answer so lately that this can be a single crash. */
 static bool might_be_short_crash(const struct agent *agent)
 {
-    int64_t unanswered_ms = status_measure_unanswered_ms(agent);
+    int64_t unanswered_ms = vitals_measure_unanswered_ms(&agent->vitals);
     return unanswered_ms > 0 && unanswered_ms < CRASH_MS;
 }
 
@@ -155,7 +167,7 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
 {
     const struct work *work = &agent->alarm.work;
     struct concern *first = concerns_find_outage(all);
-    int64_t age_ms = zclock_mono() - agent->guard.key.opened_ms; /* of this agent */
+    int64_t age_ms = zclock_mono() - agent->vitals.opened_ms; /* of this agent */
     bool is_mending = first && is_node_mending(agent), rings = alarm_pages(&agent->alarm);
     for (uint32_t i = 0; i < all->count; i++) {
         struct concern *concern = &all->list[i];

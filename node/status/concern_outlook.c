@@ -5,7 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
-#include "node/status/concern_standing.h"
+#include "node/status/concern_keep.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/prospect.h"
 

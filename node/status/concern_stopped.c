@@ -6,6 +6,7 @@
 #include "node/guard/boot_bar.h"
 #include "node/runtime/boot_bar_files.h"
 #include "node/status/concern.h"
+#include "node/status/status.h"
 
 /* Advises how to stop the old unit for good. A barred unit refuses `systemctl stop`, and `setup`
  * lifts that bar first. It needs the agent's service, without which no unit gets that bar. */
@@ -135,7 +136,7 @@ void concerns_check_stopped(const struct agent *agent, struct concerns *all)
     concern_mark_known(all, MESSAGE_NODE,
                        verdict == STOPPED_SEEN && agent->turn.started &&
                            agent_is_in_maintenance(agent) && !agent->alarm.work.is_repair &&
-                           !concerns_have_outage(agent));
+                           !status_has_outage(agent));
     /* With the driver none, the operator is told to start the node before `unpause`. */
     if (verdict >= STOPPED_HAS_PROCESS && runtime_driver(agent->settings)->starts)
         report_running_node(agent, all);

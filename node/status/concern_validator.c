@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/base/name_text.h"
+#include "node/base/recent.h"
 #include "node/feed/turns.h"
 #include "node/driver/remedy.h"
 #include "node/guard/evidence.h"
@@ -16,7 +17,6 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
-#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 
@@ -52,19 +52,20 @@ static struct concern *report_not_signing(const struct agent *agent, enum proble
                                           struct instant since, struct concerns *all)
 {
     const struct feed_validator known = status_get_validator(agent, agent->core.self);
-    struct concern listed = {.since_ms = since.ms};
+    const struct vitals_outage *outage = &agent->vitals.outage;
     struct problem problem = problem_make(code);
     char time[TURNS_TIME_MAX];
-    concern_set_case(&listed, code, "");
-    concern_restore_start_time(agent, &listed);
+    /* The view has only the latest blocks. */
+    if (outage->was_critical && outage->since.ms < since.ms)
+        since = outage->since;
     problem_explain(&problem, "it %s %s",
                     feed_has_voted_nil(&known, view_head(agent_view(agent)))
                         ? "votes for nil, and has voted for no block since"
                         : "has signed nothing since",
-                    format_clock_time(listed.since_ms, time));
+                    format_clock_time(since.ms, time));
     status_explain_missing_signatures(agent, true, advise_on_no_signature(agent), &problem);
     struct concern *concern = concern_add(agent, all, MESSAGE_CRITICAL, problem);
-    concern->since_ms = listed.since_ms;
+    concern->since_ms = since.ms;
     return concern;
 }
 
@@ -129,7 +130,7 @@ static void explain_turn_delay(const struct agent *agent, const struct validator
                                struct problem *problem)
 {
     const char *progress = agent->node.step != STEP_NONE ? agent->node.text : "";
-    if (guard_is_signer_away(agent))
+    if (vitals_is_signer_away(&agent->vitals))
         problem_explain(problem, "its remote signer is away");
     else if (status->why.code && !status->why.problem) /* else the node's words come first */
         problem_explain(problem, "%s", reason_get_cause(&status->why));
@@ -190,22 +191,36 @@ static void report_overdue_turn(const struct agent *agent, struct concerns *all)
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = agent_now().ms - away_ms;
 }
 
+/* Returns for how long the validator has been in the set again without a signature, or -1. A turn
+ * needs more than one. */
+static int64_t measure_unsigned_return_ms(const struct agent *agent)
+{
+    if (!agent_is_ready(agent) || !agent_in_set(agent))
+        return -1;
+    const struct feed_validator known = status_get_validator(agent, agent->core.self);
+    int64_t back_ms = instant_since(agent_now(), known.since_ms);
+    bool has_signed = agent->vitals.signatures.evidence.height > known.since.n &&
+                      agent->core.memory.state != COORD_SETTLING;
+    if (known.since.n == 0 || has_signed)
+        return -1;
+    return back_ms > 0 ? back_ms : 0;
+}
+
 bool concerns_report_awaited_signature(const struct agent *agent, struct concerns *all)
 {
-    static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_AWAY};
-    if (concern_find_recent(agent, MESSAGE_SIGNING) && agent->alarm.work.is_repair)
-        return false; /* this node has answered before, too */
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        enum problem_code fixed = concern_find_recent(agent, kinds[i]);
-        if (!fixed)
-            continue;
-        struct concern *concern = concern_add(
-            agent, all, concern_get_recovery_level(agent, kinds[i]),
-            problem_make_because(PROBLEM_SIGNATURE_AWAITED, "waiting for its first signature"));
-        concern_set_case(concern, fixed, "");
-        return concern->is_recovering = true;
-    }
-    return false;
+    const struct vitals *vitals = &agent->vitals;
+    int64_t rejoined_ms = measure_unsigned_return_ms(agent);
+    bool is_node_back = vitals->outage.was_down && is_recent(vitals->run.back_ms, RETURN_MS);
+    if (!is_node_back && (rejoined_ms < 0 || rejoined_ms >= RETURN_MS))
+        return false;
+    bool is_missed = vitals->outage.was_critical ||
+                     (vitals_is_node_silent(vitals) && agent->alarm.answer != ALARM_STARTING);
+    struct concern *concern = concern_add(
+        agent, all, is_missed ? MESSAGE_WARNING : MESSAGE_INFO,
+        problem_make_because(PROBLEM_SIGNATURE_AWAITED, "waiting for its first signature"));
+    concern->settle_ms = PROBLEM_NEVER_SENT;
+    concern->sequel.continued_kinds = 1u << MESSAGE_NODE | 1u << MESSAGE_AWAY;
+    return concern->is_recovering = true;
 }
 
 /* Reports missing signatures in a turn although runtime.signs_on says that other nodes sign. */
@@ -265,7 +280,8 @@ static bool is_first_signature_awaited(const struct agent *agent)
     bool is_reading = core->head.n < view_head(agent_view(agent)).n;
     bool has_just_synced = core->mute.ms != INSTANT_NEVER.ms &&
                            instant_since(agent_clock(agent), core->mute) < SETTLE_MS;
-    return (is_reading || has_just_synced) && !concern_find_recent(agent, MESSAGE_AWAY);
+    return (is_reading || has_just_synced) && !planned_is_overdue(agent) &&
+           !agent->vitals.outage.was_critical;
 }
 
 /* Reports a turn that takes too long, or after which the validator does not sign. */
@@ -334,18 +350,19 @@ static bool is_reason_outdated(const struct agent *agent)
  * shows that. An idle chain might make none for long, so there a node that rests is enough. */
 static bool is_known_to_sign(const struct agent *agent)
 {
-    enum verdict_chain chain = guard_judge_chain(agent);
+    enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
     if (!agent_is_ready(agent) || !agent_in_set(agent) ||
-        !view_live(agent_view(agent), agent->core.self) || absence_measure_ms(agent) >= 0)
+        !view_live(agent_view(agent), agent->core.self) ||
+        vitals_measure_absence_ms(&agent->vitals) >= 0)
         return false;
-    if (agent->alarm.is_silent ||
-        guard_chain_height(agent) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
+    if (vitals_is_node_silent(&agent->vitals) ||
+        vitals_find_head(&agent->vitals) > view_head(agent_view(agent)).n + CONCERN_BEHIND_BLOCKS)
         return false;
     if (chain == VERDICT_CHAIN_IDLES)
-        return status_node_answers(agent) && guard_is_node_resting(agent);
+        return agent->vitals.run.answers && vitals_is_node_resting(&agent->vitals);
     return agent->follow.block_seen_ms > 0 && chain == VERDICT_CHAIN_MOVES &&
-           !(agent_get_own_node(agent)->catching_up &&
-             agent_get_own_node(agent)->latest.n >= view_head(agent_view(agent)).n);
+           !(agent->vitals.run.answer.is_catching_up &&
+             vitals_get_height(&agent->vitals) >= view_head(agent_view(agent)).n);
 }
 
 /* Returns how urgent it is that the validator is out of the set. A chain such as the Cosmos Hub
@@ -365,11 +382,10 @@ static enum message_level rate_absence_from_set(const struct agent *agent)
 static struct concern *report_out_of_set(const struct agent *agent, struct problem problem,
                                          struct concerns *all)
 {
-    enum problem_code standing = concern_find_recent(agent, MESSAGE_AWAY);
     problem.code = status_find_penalty(agent);
     struct concern *concern = concern_add(agent, all, rate_absence_from_set(agent), problem);
-    if (problem.code == PROBLEM_OUT_OF_SET && standing)
-        concern_set_case(concern, standing, "");
+    if (problem.code == PROBLEM_OUT_OF_SET)
+        concern->sequel.continued_kinds = 1u << MESSAGE_AWAY;
     return concern;
 }
 
@@ -423,10 +439,11 @@ static void check_set_membership(const struct agent *agent, struct concerns *all
  * for explains the blocks before its start, unless an alert was open already. */
 static bool is_mute_for_long(const struct agent *agent)
 {
-    bool is_planned = agent->queries.node_started_ms > agent->follow.block_seen_ms &&
-                      agent->turn.asked_ms > agent->alarm.evidence.made_ms &&
-                      !concern_find_recent(agent, MESSAGE_SIGNING);
-    return absence_measure_ms(agent) >= MUTE_MS && absence_is_node_mute(agent) && !is_planned;
+    bool is_planned = agent->vitals.run.began_ms > agent->follow.block_seen_ms &&
+                      agent->turn.asked_ms > agent->vitals.signatures.evidence.made_ms &&
+                      !agent->vitals.outage.was_critical;
+    return vitals_measure_absence_ms(&agent->vitals) >= MUTE_MS &&
+           vitals_is_node_mute(&agent->vitals) && !is_planned;
 }
 
 /* Reports a validator in the set that signs nothing or misses blocks, unless another concern
@@ -439,10 +456,9 @@ static void check_signatures(const struct agent *agent, struct concerns *all)
         agent_silent_ms(agent, HALTED_MS) > 0)
         return;
     bool live = view_live(agent_view(agent), agent->core.self);
-    bool answers = !agent->feed || feed_own(agent->feed)->answers;
+    bool answers = !agent->feed || agent->vitals.run.answers;
     struct instant since;
-    if (concern_find_recent(agent, MESSAGE_AWAY) &&
-        status_signs_nothing(agent, SETTLE_MS, &since)) {
+    if (measure_unsigned_return_ms(agent) >= 0 && status_signs_nothing(agent, SETTLE_MS, &since)) {
         report_not_signing(agent, PROBLEM_NOT_SIGNING_AFTER_TURN, since,
                            all); /* which is not over before it signs */
         return;

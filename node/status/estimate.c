@@ -156,7 +156,7 @@ static bool awaits_empty_block(const struct agent *agent)
     int64_t seen_ms = agent->follow.block_seen_ms, sent_ms = agent->send.sent_ms;
     if (settings_watches_only(agent->settings) || !pace_is_uneven(pace_measure(agent)))
         return false;
-    if (planned_return_needs_block(agent) && agent->queries.node_started_ms > seen_ms)
+    if (planned_return_needs_block(agent) && agent->vitals.run.began_ms > seen_ms)
         return true;
     if (core->memory.flight.refused || core->retry.ms != INSTANT_NEVER.ms)
         return true;
@@ -266,7 +266,7 @@ bool status_is_maintenance_inherited(const struct agent *agent)
 
 struct instant status_get_turn_start(const struct agent *agent)
 {
-    int64_t since_ms = agent->alarm.turn.since_ms;
+    int64_t since_ms = agent->excuses.turn.since_ms;
     return (struct instant){agent_now().ms - (since_ms != 0 ? zclock_mono() - since_ms : 0)};
 }
 

@@ -9,8 +9,8 @@
 
 bool follower_is_in_sync(const struct agent *agent)
 {
-    return status_node_answers(agent) && !agent->guard.progress.catches_up &&
-           !guard_is_far_behind(agent);
+    return agent->vitals.run.answers && !agent->vitals.run.answer.is_catching_up &&
+           !vitals_is_far_behind(&agent->vitals);
 }
 
 static const char *describe_offline_state(const struct agent *agent,
@@ -43,12 +43,14 @@ const char *follower_describe_state(const struct agent *agent, struct validator_
         return "waiting for the node to catch up with the chain";
     if (status->wanted)
         return "waiting for its turn to stop the node";
-    if (!status_node_answers(agent))
+    if (!agent->vitals.run.answers)
         return "its node does not answer";
     if (!follower_is_in_sync(agent))
         return "its node is behind the chain";
     if (status->still)
         return status_describe_stillness(agent);
+    if (vitals_is_evidence_late(&agent->vitals))
+        return "its node shows no recent block";
     status->is_working = true;
     if (role_is_node_in_set(agent))
         return "in sync";

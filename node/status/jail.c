@@ -23,7 +23,8 @@ static struct forgiveness count_forgiven_blocks(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_slashing *slashing = &facts->patience.limit;
-    uint64_t signed_at = agent->alarm.evidence.height, told_at = (uint64_t)facts->self_at.height;
+    uint64_t signed_at = agent->vitals.signatures.evidence.height,
+             told_at = (uint64_t)facts->self_at.height;
     uint64_t in_a_row = facts->properties.max_mischance + facts->properties.mischance_confidence;
     if (agent_is_follower(agent) || (agent_is_ready(agent) && !agent_in_set(agent)))
         return (struct forgiveness){.is_known = true};
@@ -53,17 +54,20 @@ struct jail_distance status_find_jail_distance(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
     const struct forgiveness blocks = count_forgiven_blocks(agent);
+    const int64_t pace_ms = agent->vitals.facts.pace.measured_ms;
     if (is_without_limit(blocks))
         return (struct jail_distance){.limit_ms = 0};
-    int64_t missed = blocks.after > 0 ? (int64_t)(alarm->latest.height - blocks.after) : 0;
-    if (!blocks.is_known || alarm->pace_ms == 0 || alarm->pace_ms > BLOCKS_MAX ||
-        alarm->latest.height == 0 || missed > BLOCKS_MAX || missed < -BLOCKS_MAX)
+    int64_t missed =
+        blocks.after > 0 ? (int64_t)(agent->vitals.course.head.height - blocks.after) : 0;
+    if (!blocks.is_known || pace_ms == 0 || pace_ms > BLOCKS_MAX ||
+        agent->vitals.course.head.height == 0 || missed > BLOCKS_MAX || missed < -BLOCKS_MAX)
         return alarm->jail;
-    bool has_halted = guard_judge_chain(agent) == VERDICT_CHAIN_HALTED;
-    return (struct jail_distance){.limit_ms = (int64_t)blocks.limit * alarm->pace_ms,
-                                  .left_ms = (blocks.left - missed) * alarm->pace_ms,
-                                  .counted_ms = has_halted ? zclock_mono() : alarm->latest.made_ms,
-                                  .is_shrinking = alarm->is_silent || agent_is_away(agent)};
+    bool has_halted = vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED;
+    return (struct jail_distance){
+        .limit_ms = (int64_t)blocks.limit * pace_ms,
+        .left_ms = (blocks.left - missed) * pace_ms,
+        .counted_ms = has_halted ? zclock_mono() : agent->vitals.course.head.made_ms,
+        .is_shrinking = vitals_is_node_silent(&agent->vitals) || agent_is_away(agent)};
 }
 
 int64_t status_get_time_to_jail_ms(const struct agent *agent)

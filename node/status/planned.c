@@ -1,10 +1,10 @@
 /* Decides what planned work explains (planned.h). */
 #include "node/status/planned.h"
 
+#include "node/alarm/excuses.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
@@ -22,10 +22,11 @@ static bool awaits_only_blocks(const struct agent *agent)
 {
     const struct work *work = &agent->alarm.work;
     if (work_returns_from_spare(work))
-        return guard_signs_elsewhere(agent) || status_measure_unanswered_ms(agent) < WORK_START_MS;
+        return guard_signs_elsewhere(agent) ||
+               vitals_measure_unanswered_ms(&agent->vitals) < WORK_START_MS;
     if (work->task == WORK_MAINTENANCE)
         return coord_was_unpaused(&agent->core.memory);
-    return work->task == WORK_RETURN && status_node_answers(agent);
+    return work->task == WORK_RETURN && agent->vitals.run.answers;
 }
 
 bool planned_return_needs_block(const struct agent *agent)
@@ -33,7 +34,7 @@ bool planned_return_needs_block(const struct agent *agent)
     enum coord_state state = agent->core.memory.state;
     return (state == COORD_UNPAUSING || state == COORD_SETTLING) && agent_is_ready(agent) &&
            !settings_watches_only(agent->settings) && !agent_in_set(agent) &&
-           status_node_answers(agent) && pace_is_uneven(pace_measure(agent)) &&
+           agent->vitals.run.answers && pace_is_uneven(pace_measure(agent)) &&
            rpc_endpoint_count(agent->rpc) == 1;
 }
 
@@ -120,9 +121,19 @@ static enum work_task find_task(const struct agent *agent, const struct coord_me
 }
 
 /* Returns whether the node's silence is its own. That of a turn says nothing about the node. */
-static bool is_silent_without_excuse(const struct agent_alarm *alarm)
+static bool is_silent_without_excuse(const struct agent *agent)
 {
-    return alarm->is_silent && (!alarm_is_excuse(alarm->answer) || alarm->answer == ALARM_TURN);
+    enum alarm_answer answer = agent->alarm.answer;
+    return vitals_is_node_silent(&agent->vitals) &&
+           (!alarm_is_excuse(answer) || answer == ALARM_TURN);
+}
+
+/* Returns whether blocks still lack the signature that would end a critical outage. */
+static bool awaits_signature(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    return vitals->outage.was_critical && vitals->facts.role == VITALS_VALIDATOR &&
+           vitals->facts.feed.is_following && !vitals->facts.feed.is_live;
 }
 
 /* Returns whether a spare signs. After an `unpause`, only a later signature shows that. */
@@ -136,9 +147,9 @@ static bool does_spare_sign(const struct agent *agent)
 static struct work_facts gather_facts(const struct agent *agent, const struct coord_memory *memory)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    int64_t began_ms = alarm->work.began_ms, evidence_ms = alarm_measure_evidence_ms(agent);
-    bool is_up = health_is_running(health_judge_node(agent)) && !group_sees_node_closed(agent);
-    bool has_evidence = evidence_ms < zclock_mono() - began_ms;
+    const struct dated_block *evidence = &agent->vitals.signatures.evidence;
+    bool is_up = health_is_running(guard_judge_health(agent)) && !group_sees_node_closed(agent);
+    bool has_evidence = evidence->height > 0 && evidence->made_ms > alarm->work.began_ms;
     bool is_stopping = memory->step == STEP_STOP || agent->owner.doing.cause == CAUSE_SETTING;
     struct instant since;
     return (struct work_facts){
@@ -148,14 +159,13 @@ static struct work_facts gather_facts(const struct agent *agent, const struct co
                            ? planned_subtract_wait_ms(agent, memory->expected_ms)
                            : settings_ms(agent->settings, SETTING_AGENT_EXPECTED),
         .around_ms = compute_around_ms(agent),
-        .does_node_work =
-            is_up && !is_silent_without_excuse(alarm) && !concerns_await_signature(agent),
-        .is_in_sync = is_up && !memory->failed && !agent->guard.progress.catches_up &&
+        .does_node_work = is_up && !is_silent_without_excuse(agent) && !awaits_signature(agent),
+        .is_in_sync = is_up && !memory->failed && !agent->vitals.run.answer.is_catching_up &&
                       !status_signs_nothing(agent, 0, &since),
-        .has_outage = concerns_have_outage(agent),
+        .has_outage = status_has_outage(agent),
         .is_stop_ahead = is_stopping && is_up && (has_evidence || group_delays_stop(agent)),
-        .has_returned = is_up && has_evidence && evidence_ms < status_measure_start_ms(agent) &&
-                        !alarm->is_silent,
+        .has_returned = is_up && has_evidence && evidence->made_ms > agent->vitals.run.began_ms &&
+                        !vitals_is_node_silent(&agent->vitals),
         .is_restarting = owner_is_restarting(&agent->owner),
         .does_spare_sign = does_spare_sign(agent)};
 }
@@ -170,9 +180,7 @@ static void resume_work(struct agent *agent, const struct coord_memory *memory)
     if (work->task <= WORK_LEAVING && facts.task > work->task)
         *work = (struct work){.task = facts.task,
                               .is_repair = work->is_repair || facts.has_outage,
-                              .began_ms =
-                                  facts.now_ms -
-                                  alarm_continue_excuse(agent, &agent->alarm.turn, ALARM_TURN_FILE),
+                              .began_ms = facts.now_ms - excuses_measure_turn_ms(agent),
                               .expected_ms = facts.expected_ms};
 }
 
@@ -211,10 +219,10 @@ void planned_take_command(struct agent *agent, bool releases_key)
  * before that is the operator's stop, or that of a version which is being replaced. */
 static bool has_work_failed(const struct agent *agent, const struct coord_memory *memory)
 {
-    bool was_started = agent->node.step == STEP_NONE && agent->queries.node_started_ms != 0 &&
-                       agent->queries.node_started_ms >= agent->alarm.work.began_ms;
+    bool was_started = agent->node.step == STEP_NONE && agent->vitals.run.began_ms != 0 &&
+                       agent->vitals.run.began_ms >= agent->alarm.work.began_ms;
     return memory->attempts > 0 ||
-           (was_started && (*agent->node.trouble || guard_is_crashing(agent)));
+           (was_started && (*agent->node.trouble || vitals_is_crashing(&agent->vitals)));
 }
 
 /* Returns whether the chain might jail the validator unseen. Only a turn by force can be planned
@@ -230,8 +238,8 @@ static bool might_be_jailed_unseen(const struct agent *agent, const struct coord
  * time. */
 static bool is_sentry_returning(const struct agent *agent, const struct coord_memory *memory)
 {
-    bool is_starting = agent->queries.node_started_ms != 0 &&
-                       agent->alarm.evidence.made_ms < agent->queries.node_started_ms;
+    bool is_starting = agent->vitals.run.began_ms != 0 &&
+                       agent->vitals.signatures.evidence.made_ms < agent->vitals.run.began_ms;
     return agent_is_follower(agent) && memory->failed &&
            !agent->guard.trial.record.is_failure_past && coord_between_turns(memory->state) &&
            !agent->alarm.work.is_repair && agent->alarm.answer != ALARM_RINGS &&

@@ -22,7 +22,7 @@
 void planned_follow_turn(struct agent *agent);
 
 /* Takes note of an operator's command, before it is carried out. `releases_key` means an `unpause`
- * after the key has signed elsewhere. The remembered concerns have to be current. */
+ * after the key has signed elsewhere. */
 void planned_take_command(struct agent *agent, bool releases_key);
 
 /* Returns the work's own part of the downtime that a turn announces. The rest is the wait for a

@@ -5,7 +5,6 @@
 #include "node/base/json_value.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
-#include "node/guard/absence.h"
 #include "node/guard/guard.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern.h"
@@ -22,7 +21,8 @@ static enum status_membership classify_membership(const struct agent *agent)
         return SET_UNKNOWN;
     if (!agent_in_set(agent))
         return SET_OUT;
-    bool signs = view_live(agent_view(agent), agent->core.self) && absence_measure_ms(agent) < 0;
+    bool signs = view_live(agent_view(agent), agent->core.self) &&
+                 vitals_measure_absence_ms(&agent->vitals) < 0;
     return signs ? SET_SIGNING : SET_SILENT;
 }
 
@@ -56,14 +56,14 @@ static const char *describe_signing_state(const struct agent *agent,
                                           struct validator_status *status)
 {
     struct problem outage;
-    if (guard_is_node_down(agent, DOWN_LIKELY) || status_explain_node_down(agent, false, &outage))
+    if (vitals_is_node_down(&agent->vitals) || status_explain_node_down(agent, false, &outage))
         return status_is_node_stray(agent)
                    ? tell_set(status, "in the set; its node runs, unseen by the driver")
                    : tell_set(status, "in the set, but its node is down");
-    if (!agent->feed || status_signs_without_rpc(agent))
+    if (!agent->feed || vitals_signs_without_rpc(&agent->vitals))
         return tell_signing(status);
-    if (status_node_answers(agent))
-        return agent->alarm.is_silent
+    if (agent->vitals.run.answers)
+        return vitals_is_node_silent(&agent->vitals) || vitals_is_evidence_late(&agent->vitals)
                    ? tell_set(status, "in the set; no recent block shows its signature")
                    : tell_signing(status);
     return agent->node.step == STEP_START
@@ -84,9 +84,9 @@ static bool is_rollback_queued(const struct agent *agent)
 static bool has_had_no_block_to_sign(const struct agent *agent)
 {
     const struct view *view = agent_view(agent);
-    bool is_restarted = agent->queries.node_started_ms > agent->follow.block_seen_ms &&
-                        agent->turn.asked_ms > agent->alarm.evidence.made_ms;
-    return agent_may_idle(agent) && status_node_answers(agent) && !concerns_have_outage(agent) &&
+    bool is_restarted = agent->vitals.run.began_ms > agent->follow.block_seen_ms &&
+                        agent->turn.asked_ms > agent->vitals.signatures.evidence.made_ms;
+    return agent_may_idle(agent) && agent->vitals.run.answers && !status_has_outage(agent) &&
            (is_restarted || turns_sign(view, agent->core.self, view_head(view)) == '.');
 }
 
@@ -106,7 +106,7 @@ static const char *describe_idle_state(const struct agent *agent, struct validat
     if (status->set == SET_SIGNING)
         return describe_signing_state(agent, status);
     bool is_kept_down = !start_is_allowed(agent->guard.answer) &&
-                        !start_is_delayed(agent->guard.answer) && !status_node_answers(agent);
+                        !start_is_delayed(agent->guard.answer) && !agent->vitals.run.answers;
     return is_kept_down ? "the agent keeps its node down" : "no turn is in progress";
 }
 
@@ -125,7 +125,7 @@ static const char *describe_offline_state(const struct agent *agent,
                                     : "its turn: the node is being stopped";
     }
     bool is_down = agent->runtime && runtime_traits(agent->runtime)->is_parent &&
-                   guard_is_node_down(agent, DOWN_LIKELY);
+                   vitals_is_node_down(&agent->vitals);
     if ((agent_stops || (is_down && !agent->turn.until_boot[0])) && by_hand)
         return tell_maintenance(
             status, "the node is stopped for work by hand",

@@ -102,18 +102,15 @@ MUST_CHECK bool status_explain_funds_for_return(const struct agent *agent, struc
  * node has not answered for a while. */
 MUST_CHECK bool status_explain_node_down(const struct agent *agent, bool lasts,
                                          struct problem *problem);
-/* Returns whether the validator signs although its node's RPC does not answer. */
-bool status_signs_without_rpc(const struct agent *agent);
-/* Returns whether one of the latest blocks has a signature that this node has made since its start,
- * and the node is not known to have exited. With runtime.signs_on, no signature shows that. */
-bool status_has_node_just_signed(const struct agent *agent);
-/* Returns how long the node has not answered although it should run, or 0. */
-int64_t status_measure_unanswered_ms(const struct agent *agent);
-/* Returns how long ago the agent has started the node, or INT64_MAX. */
-int64_t status_measure_start_ms(const struct agent *agent);
-/* Returns whether the node was started within the last minute, and has neither answered nor
- * exited. */
+/* Returns whether the node is starting, or the gate delays its start at a boot, and nothing is known
+ * against that start. */
 bool status_is_node_starting(const struct agent *agent);
+/* Returns whether an outage is critical: the node's own, a penalty, most blocks missed, or a chain
+ * that has stopped. */
+bool status_has_outage(const struct agent *agent);
+/* Returns whether the chain has halted, and the node has voted for the missing block outside of a
+ * maintenance. No signature can show then that an outage is over, but this does. */
+bool status_is_back_in_halt(const struct agent *agent);
 /* Returns whether a node answers and has the databases, although the driver does not see it. */
 bool status_is_node_stray(const struct agent *agent);
 /* Says that the node is starting, and where to watch that. */
@@ -121,10 +118,7 @@ struct problem status_explain_start(const struct agent *agent);
 /* Returns whether the node's own halt-height or halt-time has stopped it at the block `shown`. Only
  * then is `problem` set. */
 bool status_explain_own_halt(const struct agent *agent, uint64_t shown, struct problem *problem);
-/* Updates since when the node has not answered; call it each second. */
-void status_track_node_downtime(struct agent *agent);
-/* Returns whether the node's RPC has answered the latest request. */
-bool status_node_answers(const struct agent *agent);
+bool status_is_known_out_of_set(const struct agent *agent);
 /* Returns whether the validator is in the set and all blocks of at least `least_ms` lack its
  * signature. `since` receives the first such block's time, as far as the view remembers. */
 bool status_signs_nothing(const struct agent *agent, int64_t least_ms, struct instant *since);
@@ -213,6 +207,8 @@ struct instant status_get_turn_start(const struct agent *agent);
 /* Returns how old the latest signature of a different host is, or INT64_MAX if the key is not
  * known to sign elsewhere. */
 int64_t status_measure_spare_silence_ms(const struct agent *agent);
+/* Returns whether blocks lack the spare's signature, or no blocks can show it any more. */
+bool status_is_spare_silent(const struct agent *agent);
 /* Returns whether a different host has signed with the key, and has not fallen silent. */
 bool status_does_spare_sign(const struct agent *agent);
 

@@ -57,14 +57,14 @@ static const char *find_reason_to_drop(const struct agent *agent,
 static bool has_crashed_unattended(const struct agent *agent, const struct agreed_sight *sight)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    uint64_t falls = runtime_falls(agent->runtime);
-    bool has_exited = sight->silent_ms >= CRASHED_MS && runtime_has_exited(agent->runtime);
-    if (runtime_health(agent->runtime) != RUNTIME_DOWN || agreed_has_exited_silently(agent))
+    const struct vitals_exits *exits = &agent->vitals.exits;
+    bool has_exited = sight->silent_ms >= CRASHED_MS && agent->vitals.process.has_exited;
+    if (agent->vitals.process.state != VITALS_PROCESS_DOWN || agreed_has_exited_silently(agent))
         return false;
     bool has_crashed = keeper_get_facts(boot_bar_get_keeper(agent))->has_crashed;
     if (!boot_bar_owes_policy(agent) || !agent->node.agreed.fears_restarts)
-        return has_exited && (falls > 0 || has_crashed) && agreed_is_unit_unattended(agent);
-    return falls > agreed->falls || (has_exited && has_crashed);
+        return has_exited && (exits->count > 0 || has_crashed) && agreed_is_unit_unattended(agent);
+    return exits->latest_run > agreed->exited_run || (has_exited && has_crashed);
 }
 
 /* Says why the agent cannot tell whether the node has halted, and what to type in either case. */
@@ -119,7 +119,7 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
     if (ours && next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
         has_crashed_unattended(agent, &sight))
         next.is_stuck = true;
-    agreed->falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
+    agreed->exited_run = agent->vitals.exits.latest_run;
     (void)agreed_commit(agent, &next);
 }
 
@@ -256,7 +256,7 @@ static void keep_turn(struct agent *agent, bool ours)
         agreed->refusal.text[0] = '\0';
         agreed->turn_ms = next.has_asked ? zclock_mono() + choose_turn_pause_ms(agent) : 0;
     } else if (ours && agreed->is_file_set && !*agreed->trouble.sentence &&
-               agent_get_own_node(agent)->answers && agreed->watch.heard_ms >= agreed->edited_ms &&
+               agent->vitals.run.answers && agreed->watch.heard_ms >= agreed->edited_ms &&
                zclock_mono() >= agreed->turn_ms) {
         struct fault refusal = {""};
         agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
@@ -270,7 +270,7 @@ static void keep_turn(struct agent *agent, bool ours)
 bool agreed_can_restart_arm(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    const bool runs = agent_get_own_node(agent)->answers || guard_is_node_seen_running(agent);
+    const bool runs = agent->vitals.run.answers || guard_is_node_seen_running(agent);
     return runs && agreed->record.stage == AGREED_PLANNED && agreed->is_file_set &&
            !*agreed->trouble.sentence && agreed->watch.heard_ms >= agreed->edited_ms;
 }

@@ -32,12 +32,12 @@ struct agreed {
     struct agent_reason trouble; /* what keeps the agent from doing its part */
     struct fault refusal;        /* of the turn */
     struct agreed_watch watch;
-    int64_t wanted_ms; /* when the operator began to ask for a plan that is not taken yet */
-    int64_t edited_ms; /* when app.toml was last changed */
-    int64_t turn_ms;   /* no turn is requested before */
-    uint64_t falls;    /* runtime_falls() at the latest poll */
-    bool is_file_set;  /* app.toml had the height that was written, at the latest look */
-    bool is_starting;  /* a start is being decided, and no node was found running */
+    int64_t wanted_ms;   /* when the operator began to ask for a plan that is not taken yet */
+    int64_t edited_ms;   /* when app.toml was last changed */
+    int64_t turn_ms;     /* no turn is requested before */
+    uint64_t exited_run; /* the latest that had exited at the previous poll */
+    bool is_file_set;    /* app.toml had the height that was written, at the latest look */
+    bool is_starting;    /* a start is being decided, and no node was found running */
 };
 
 /* --- agreed.c --- */

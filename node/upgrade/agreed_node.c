@@ -10,6 +10,7 @@
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
 #include "node/state/pace.h"
+#include "node/vitals/writer.h"
 #include "proto/query/halt.h"
 
 #define ASK_SOON_MS 1000 /* between two looks while something is to change, */
@@ -138,7 +139,8 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
     struct agreed_watch *watch = &agreed->watch;
     uint64_t height = find_next_halt(&agreed->record), head = node_height_estimate_head(agent);
     bool is_far = answers ? watch->stored + HASTE_BLOCKS < height
-                          : !agent->sight.is_catching_up && head > 0 && head + NEAR_BLOCKS < height;
+                          : !vitals_get_answer(&agent->vitals)->is_catching_up && head > 0 &&
+                                head + NEAR_BLOCKS < height;
     if (height == 0 || is_far) {
         watch->logged = 0;
         if (answers && watch->latest_ms > watch->marked_ms) {
@@ -180,7 +182,7 @@ void agreed_node_look(struct agent *agent)
         watch->keeper_ms = now_ms;
         keeper_look(boot_bar_get_keeper(agent));
     }
-    sight_request(agent);
+    writer_ask_heights(agent);
     uint64_t height = find_next_halt(record);
     if (height > 0 && record->stage != AGREED_HALTED && watch->stored + HASTE_BLOCKS >= height &&
         now_ms - watch->first_ms < HASTE_FOR_MS)
@@ -190,15 +192,16 @@ void agreed_node_look(struct agent *agent)
 /* Takes the node's latest heights. Returns whether they are current. */
 static bool follow_heights(struct agent *agent)
 {
-    const struct node_sight *node = &agent->sight;
+    const struct vitals_application *node = &agent->vitals.run.application;
+    int64_t told_ms = agent->vitals.run.paired_ms;
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
-    if (node->answered_ms == 0 || zclock_mono() - node->answered_ms >= GONE_MS)
+    if (told_ms == 0 || zclock_mono() - told_ms >= GONE_MS)
         return false;
     if (node->stored != watch->stored || node->applied != watch->applied)
-        watch->first_ms = node->answered_ms;
+        watch->first_ms = told_ms;
     watch->stored = node->stored;
     watch->applied = node->applied;
-    watch->latest_ms = node->answered_ms;
+    watch->latest_ms = told_ms;
     return true;
 }
 
@@ -208,8 +211,7 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
     const char *home = place_home(agent->settings);
     bool has_answered = follow_heights(agent);
     int64_t silent_ms = zclock_mono() - watch->latest_ms;
-    bool is_down = is_starting ||
-                   (agent->runtime && runtime_health(agent->runtime) == RUNTIME_DOWN) ||
+    bool is_down = is_starting || (agent->vitals.process.state == VITALS_PROCESS_DOWN) ||
                    (agent->runtime && silent_ms >= GONE_MS && !runtime_sees_node(agent->runtime));
     bool answers = has_answered && !is_down;
     /* In a maintenance the operator can have stopped it, but hardly just as its next block was
@@ -257,7 +259,7 @@ static bool has_height_come(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
-    uint64_t stored = agent->sight.stored, journaled = agent->found.head.n;
+    uint64_t stored = vitals_get_height(&agent->vitals), journaled = agent->found.head.n;
     uint64_t by_clock = (stored > journaled ? stored : journaled) +
                         pace_estimate_blocks(pace_measure(agent), silent_ms);
     return by_clock >= record->plan.height ||
@@ -271,7 +273,7 @@ static struct instant find_end_of_run(const struct agent *agent)
 {
     int64_t written_ms = node_progress_find_last_write_ns(place_home(agent->settings)) / NS_PER_MS;
     const struct instant now = upgrade_now(agent);
-    if (written_ms <= agent->sight.stored_ms)
+    if (written_ms <= vitals_get_answer(&agent->vitals)->block.time.ms)
         return now;
     return (struct instant){written_ms + now.ms - agent_now().ms}; /* on the same clock */
 }
@@ -280,10 +282,9 @@ static struct instant find_end_of_run(const struct agent *agent)
  * of its run, even at twice the busy pace. */
 static bool is_height_out_of_reach(const struct agent *agent)
 {
-    const struct node_sight *node = &agent->sight;
-    return node->stored > 0 &&
-           node->stored + node_height_bound_missed_blocks(agent, find_end_of_run(agent)) <
-               agent->upgrade->agreed->record.plan.height;
+    const uint64_t stored = vitals_get_height(&agent->vitals);
+    return stored > 0 && stored + node_height_bound_missed_blocks(agent, find_end_of_run(agent)) <
+                             agent->upgrade->agreed->record.plan.height;
 }
 
 /* Returns whether the agent is changing or restarting the node. A turn that only repeats its start
@@ -298,13 +299,13 @@ bool agreed_has_exited_silently(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     if (!agent->runtime || is_node_being_restarted(agent) ||
-        runtime_health(agent->runtime) == RUNTIME_UP || !has_loaded_plan(record))
+        agent->vitals.process.state == VITALS_PROCESS_UP || !has_loaded_plan(record))
         return false;
-    if (runtime_falls(agent->runtime) == 0 && !runtime_has_exited(agent->runtime) &&
-        !record->has_exited)
+    if (agent->vitals.exits.count == 0 && !agent->vitals.process.has_exited && !record->has_exited)
         return false;
-    bool is_unknown = (!agent_is_ready(agent) || agent->sight.is_catching_up) &&
-                      !agent->node.facts.has_logged_failure;
+    bool is_unknown =
+        (!agent_is_ready(agent) || vitals_get_answer(&agent->vitals)->is_catching_up) &&
+        !agent->node.facts.has_logged_failure;
     return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent) &&
            !is_height_out_of_reach(agent);
 }
@@ -344,7 +345,7 @@ void agreed_node_forget(struct agent *agent)
 {
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
     cancel_query(agent);
-    sight_forget(agent);
+    writer_outdate_heights(agent);
     node_log_close(&watch->log);
     mark_end_of_log(watch);
     watch->since = watch->mark;

@@ -22,8 +22,8 @@ static bool is_down_at(const struct agent *agent, uint64_t height)
 {
     const char *home = place_home(agent->settings);
     uint64_t signed_to = home ? place_signed_height(home) : 0, shown = agent->node.facts.shown;
-    return agent->runtime && runtime_health(agent->runtime) != RUNTIME_UP &&
-           !agent_get_own_node(agent)->answers && (signed_to > shown ? signed_to : shown) == height;
+    return agent->runtime && agent->vitals.process.state != VITALS_PROCESS_UP &&
+           !agent->vitals.run.answers && (signed_to > shown ? signed_to : shown) == height;
 }
 
 /* Returns whether the node has stopped at this height already, by the operator's own setting. A
@@ -41,8 +41,8 @@ static json_t *refuse_if_passed(const struct agent *agent, const struct height_p
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     uint64_t head = agent->feed ? feed_head(agent->feed).n : 0;
-    if (agent->sight.stored > head)
-        head = agent->sight.stored;
+    if (vitals_get_height(&agent->vitals) > head)
+        head = vitals_get_height(&agent->vitals);
     if (head == 0)
         head = place_signed_height(place_home(agent->settings));
     bool stands_there = (record->stage == AGREED_HALTED && record->plan.height == plan->height) ||

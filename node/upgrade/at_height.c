@@ -16,6 +16,7 @@
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
+#include "node/vitals/writer.h"
 #include "proto/base/input.h"
 #include "proto/base/stranger.h"
 
@@ -30,7 +31,7 @@
  * changes. It does not wait for the timer, because the whole chain has halted and waits. */
 static void on_upgrade_info_changed(void *owner)
 {
-    sight_forget(owner);
+    writer_outdate_heights(owner);
     at_height_poll(owner);
 }
 
@@ -128,7 +129,7 @@ static void renew_version(struct agent *agent)
     bool is_wanted = at_height_is_overruled(agent) ? at_height_has_failed(at_height)
                                                    : versions_is_current(agent, &life->upgrade);
     bool must_wait =
-        agent->alarm.is_migrating && at_height->supervised.started_ms <= at_height->seen_ms;
+        guard_is_node_migrating(agent) && agent->vitals.run.began_ms <= at_height->seen_ms;
     upgrade.named = "";
     if ((is_replaced && is_wanted && !must_wait) || has_halted_again(agent))
         (void)guard_note_upgrade(agent, LIFE_VERSION_IS_BROUGHT, &upgrade, NULL);
@@ -164,7 +165,7 @@ static void log_end_of_upgrade(struct agent *agent, bool is_skipped)
     else if (agent_is_ready(agent) && !agent_in_set(agent))
         proof = "this validator is out of the set, and its node is in sync with the new version";
     else if (place_signed_height(place_home(agent->settings)) < agent->guard.trial.proof_height &&
-             guard_judge_chain(agent) == VERDICT_CHAIN_IDLES)
+             vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_IDLES)
         proof = "the new version has executed the chain's latest block";
     if (is_skipped)
         agent_say(agent, LEVEL_UNUSUAL,
@@ -184,12 +185,13 @@ static void follow_new_version(struct agent *agent)
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct life *life = &agent->owner.life;
     const char *name = life->upgrade.name, *failure = NULL;
-    enum runtime_health health = agent->runtime ? runtime_health(agent->runtime) : RUNTIME_DOWN;
-    bool runs = health == RUNTIME_UP ||
-                (health == RUNTIME_UNKNOWN && runtime_traits(agent->runtime)->runs_commands);
-    enum verdict verdict =
-        guard_judge_upgrade(agent, runs && at_height->facts.node != HEIGHT_NODE_ENDS &&
-                                       !agent->node.halted && !guard_is_signer_away(agent));
+    enum vitals_process_state process = agent->vitals.process.state;
+    bool runs =
+        process == VITALS_PROCESS_UP || (process == VITALS_PROCESS_UNKNOWN && agent->runtime &&
+                                         runtime_traits(agent->runtime)->runs_commands);
+    enum verdict verdict = guard_judge_upgrade(
+        agent, runs && at_height->facts.node != HEIGHT_NODE_ENDS && !agent->node.halted &&
+                   !vitals_is_signer_away(&agent->vitals));
     if (verdict == VERDICT_PASSED)
         node_options_forget(); /* the flags of this very process count */
     if (agent->runtime && agreed_is_plan(agreed_summarize(agent).record, &life->upgrade))
@@ -202,7 +204,7 @@ static void follow_new_version(struct agent *agent)
         return;
     }
     renew_version(agent);
-    if (!agent_get_own_node(agent)->answers)
+    if (!agent->vitals.run.answers)
         at_height->answers_ms = zclock_mono();
     failure = failure ? failure : at_height_explain_verdict(agent, verdict);
     if (failure && !*failure)
@@ -255,9 +257,9 @@ static bool is_only_validator(const struct agent *agent)
 static enum height_node classify_node(struct agent *agent, bool ours)
 {
     if (ours && agent->upgrade->at_height.is_supervised)
-        return supervised_classify_node(agent, sight_is_fresh(agent));
-    bool up =
-        agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP && sight_is_fresh(agent);
+        return supervised_classify_node(agent);
+    bool up = agent->vitals.process.state == VITALS_PROCESS_UP &&
+              vitals_has_fresh_heights(&agent->vitals);
     if (ours && agent_node_is_between_starts(agent))
         return HEIGHT_NODE_ENDS;
     return ours && up ? HEIGHT_NODE_ANSWERS : HEIGHT_NODE_UNKNOWN;
@@ -273,7 +275,7 @@ static void track_withdrawn_plan(const struct agent *agent, const struct height_
     const struct height_plan *named = &at_height->named;
     uint64_t told = (uint64_t)facts->plan_at.height, head = node_height_estimate_head(agent);
     if (told == 0) /* not every node says of which height its answer is */
-        told = head > 0 ? head : agent->sight.stored;
+        told = head > 0 ? head : vitals_get_height(&agent->vitals);
     if (next->height > 0)
         at_height->named = *next;
     else if (facts->plan_at.known && told > 0 && told < named->height)
@@ -329,15 +331,14 @@ static void check_halt_settings(struct agent *agent, bool ours)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     struct height_facts *facts = &at_height->facts;
-    const struct feed_own *own = agent_get_own_node(agent);
     char text[FAULT_MAX];
-    if (agent->feed && own->latest.n != at_height->shown) {
-        at_height->shown = own->latest.n;
+    if (vitals_get_height(&agent->vitals) != at_height->shown) {
+        at_height->shown = vitals_get_height(&agent->vitals);
         at_height->shown_ms = zclock_mono();
     }
     facts->shown = agent->node.facts.shown = at_height->shown;
     facts->rests_ms = zclock_mono() - at_height->shown_ms;
-    bool lives = ours && own->answers && facts->rests_ms >= RESTS_MS;
+    bool lives = ours && agent->vitals.run.answers && facts->rests_ms >= RESTS_MS;
     bool ends = facts->node == HEIGHT_NODE_ENDS;
     facts->halted =
         (lives || ends) && !agreed_owns_setting(agent) &&
@@ -414,7 +415,7 @@ static bool needs_node_heights(const struct agent *agent)
     const struct height_facts *facts = &at_height->facts;
     return facts->asked.height > 0 || agent->owner.life.stage == LIFE_FINAL || agent->node.halted ||
            (facts->planned.height > 0 && facts->head + 1 >= facts->planned.height) ||
-           (at_height->is_supervised && !agent_get_own_node(agent)->answers);
+           (at_height->is_supervised && !agent->vitals.run.answers);
 }
 
 /* Collects the facts for height_decide(), and sets at_height->plan to the upgrade that is due or
@@ -425,15 +426,14 @@ static void gather_facts(struct agent *agent, bool ours)
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct cosmovisor *tree = &agent->upgrade->program.tree;
     struct height_facts *facts = &at_height->facts;
-    const struct feed_own *own = agent_get_own_node(agent);
     bool is_in_tree = agent->upgrade->program.kind == VERSIONS_IN_TREE;
     bool says_so = agent->guard.needed.height > 0 ||
-                   agent->guard.cause.line.kind == FAILURE_NEEDS_UPGRADE ||
+                   vitals_get_failure_kind(&agent->vitals) == FAILURE_NEEDS_UPGRADE ||
                    phrase_is_in(last_words_quote_driver(agent), PHRASE_UPGRADE_NEEDED_AT_HEIGHT);
-    if (sight_is_fresh(agent) || at_height->heard_ms == 0)
+    if (vitals_has_fresh_heights(&agent->vitals) || at_height->heard_ms == 0)
         at_height->heard_ms = zclock_mono();
-    if (ours && own->ours && is_in_tree)
-        upgrade_info_advance_batch(tree, own->latest.n);
+    if (ours && vitals_has_any_answer(&agent->vitals) && is_in_tree)
+        upgrade_info_advance_batch(tree, vitals_get_height(&agent->vitals));
     *facts = (struct height_facts){.now = {zclock_mono()},
                                    .asked = versions_read_pending(agent, says_so),
                                    .says_so = says_so,
@@ -445,9 +445,10 @@ static void gather_facts(struct agent *agent, bool ours)
                                    .head = node_height_estimate_head(agent),
                                    .alone = is_only_validator(agent),
                                    .silent_ms = stall_measure_awake_ms(at_height->heard_ms),
-                                   .was_polled = agent->sight.is_silent || sight_is_fresh(agent),
-                                   .stored = agent->sight.stored,
-                                   .applied = agent->sight.applied};
+                                   .was_polled = agent->vitals.run.is_application_silent ||
+                                                 vitals_has_fresh_heights(&agent->vitals),
+                                   .stored = vitals_get_application(&agent->vitals)->stored,
+                                   .applied = vitals_get_application(&agent->vitals)->applied};
     bool current = facts->planned.height > 0 && versions_is_current(agent, &facts->planned);
     at_height->early =
         is_in_tree && current && facts->head > 0 && facts->head + 1 < facts->planned.height;
@@ -475,7 +476,7 @@ static void gather_facts(struct agent *agent, bool ours)
         choose_plan(agent, &due);
     facts->there = at_height->plan.height > 0 && versions_can_install(agent, at_height->plan.name);
     if (needs_node_heights(agent))
-        sight_request(agent);
+        writer_ask_heights(agent);
 }
 
 /* Advances the download and test of the binary, and checks the host and the space for the
@@ -591,8 +592,6 @@ bool at_height_prepare_step(struct agent *agent, struct node_step *step, struct 
 void at_height_note_start(struct agent *agent)
 {
     struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    at_height->supervised = (struct supervised_node){.falls = runtime_falls(agent->runtime),
-                                                     .started_ms = zclock_mono()};
     at_height->answers_ms = zclock_mono();
     at_height->is_stuck = agent->node.halted = false;
 }
@@ -642,8 +641,8 @@ static void prepare_near_height(struct agent *agent, bool ours)
 static bool is_halt_ruled_out(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
-    return agent_is_ready(agent) && guard_is_node_in_sync(agent) && facts->plan_at.known &&
-           !facts->next.present && !sight_is_upgrade_in_vote(agent) &&
+    return agent_is_ready(agent) && vitals_is_node_in_sync(&agent->vitals) &&
+           facts->plan_at.known && !facts->next.present && !agent_is_upgrade_in_vote(agent) &&
            agent->upgrade->at_height.plan.height == 0 && agent->node.agreed.height == 0 &&
            !feed_has_shown_txs(agent->feed, TX_NOTICED_MS);
 }
@@ -689,7 +688,7 @@ void at_height_end_change(struct agent *agent, bool ok, const char *text)
     const char *name = at_height->plan.name;
     char pause[INPUT_DURATION_MAX];
     height_end_change(&at_height->machine, now, ok);
-    sight_forget(agent);
+    writer_outdate_heights(agent);
     if (!ok) {
         (void)fault_set(&at_height->failure, "%s", text);
         at_height->is_failure_exit = agent->guard.last_words.is_of_failure;
@@ -725,7 +724,7 @@ bool at_height_open(struct agent *agent, struct fault *fault)
     agent->guard.needed.is_cancelled = was_plan_cancelled;
     at_height->manages = versions_are_switched(agent->settings, NULL);
     at_height->is_supervised = at_height->manages && !runtime_driver(agent->settings)->is_parent;
-    at_height->supervised.started_ms = at_height->answers_ms = zclock_mono();
+    at_height->answers_ms = zclock_mono();
     if (at_height->manages)
         at_height->asked =
             watch_create(agent->loop, UPGRADE_INFO_FILE, on_upgrade_info_changed, agent);

@@ -9,7 +9,7 @@
 #include "node/home/places.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 
 #define WELL_MS 60000     /* a node that answers this long counts as stable */
 #define OPENS_MS 120000   /* a node that has nothing to convert answers by then */
@@ -24,9 +24,9 @@ bool at_height_is_on_trial(const struct agent *agent)
 const char *at_height_explain_verdict(const struct agent *agent, enum verdict verdict)
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
-    if (agent->node.halted || guard_is_signer_away(agent))
+    if (agent->node.halted || vitals_is_signer_away(&agent->vitals))
         return NULL;
-    if (agent->alarm.is_migrating && agent->guard.cause.exits > 0)
+    if (guard_is_node_migrating(agent) && agent->vitals.exits.without_block > 0)
         return NULL; /* its migration has begun again */
     if (at_height->facts.node == HEIGHT_NODE_ENDS &&
         (*agent->node.trouble || !at_height->is_supervised))
@@ -34,9 +34,8 @@ const char *at_height_explain_verdict(const struct agent *agent, enum verdict ve
     if (at_height->facts.node == HEIGHT_NODE_ENDS)
         return "it has exited";
     if (verdict == VERDICT_NO_PROGRESS)
-        return agent_get_own_node(agent)->answers
-                   ? "it hung, and took no further block"
-                   : "it hung, without an answer and without any work";
+        return agent->vitals.run.answers ? "it hung, and took no further block"
+                                         : "it hung, without an answer and without any work";
     if (verdict_has_failed(verdict))
         return "it is running, but this validator signs nothing with it";
     return zclock_mono() - at_height->answers_ms >= WELL_MS ? NULL : "";
@@ -55,8 +54,8 @@ uint64_t at_height_find_last_old_block(const struct agent *agent)
 bool at_height_is_near_in_maintenance(const struct agent *agent)
 {
     const struct height_plan *plan = &agent->upgrade->at_height.plan;
-    return agent->guard.progress.height + 1 < plan->height && agent_is_in_maintenance(agent) &&
-           guard_chain_height(agent) + 1 >= plan->height;
+    return vitals_get_height(&agent->vitals) + 1 < plan->height && agent_is_in_maintenance(agent) &&
+           vitals_find_head(&agent->vitals) + 1 >= plan->height;
 }
 
 /* A chain that can idle rests before the height as it does before any other. */
@@ -64,7 +63,7 @@ bool at_height_is_stopped_before(const struct agent *agent)
 {
     return at_height_is_near_in_maintenance(agent) &&
            (!agent_may_idle(agent) ||
-            guard_chain_height(agent) >= agent->upgrade->at_height.plan.height);
+            vitals_find_head(&agent->vitals) >= agent->upgrade->at_height.plan.height);
 }
 
 /* Only blocks that were seen count. The clock adds blocks while the chain is halted. */
@@ -158,9 +157,10 @@ bool at_height_risks_jail(const struct agent *agent)
         agent_is_follower(agent) || agent->node.halted || does_other_node_answer(agent))
         return false;
     int64_t silence_ms = measure_silence_ms(agent);
-    /* If the time to jail pages a moment earlier, that is the same alert. */
-    if (agent->alarm.jail_answer == JAIL_HALF_USED &&
-        silence_ms >= agent->alarm.jail_clock.used_ms / 2)
+    /* The last alarm pages for the time since the latest signature. That is the same alert. */
+    int64_t unsigned_ms = vitals_measure_evidence_ms(&agent->vitals);
+    if (tolerated_ms > 0 && unsigned_ms != VITALS_NEVER && unsigned_ms >= tolerated_ms / 2 &&
+        silence_ms >= unsigned_ms / 2)
         return true;
     return silence_ms >= (tolerated_ms > 0 ? tolerated_ms / 2 : UNHEARD_MS);
 }
@@ -199,11 +199,11 @@ const char *at_height_describe_step(const struct agent *agent)
         [STEP_REINIT] = "its data is backed up, and the new version is installed",
         [STEP_START] = "the new version is starting"};
     enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
-    if (agent->alarm.is_migrating && at_height_has_hotfix(agent))
+    if (guard_is_node_migrating(agent) && at_height_has_hotfix(agent))
         return "the new version migrates the data, and its hotfix follows when that has ended; "
                "`stagger reboot --now` would interrupt it";
     if (step == STEP_NONE && at_height_is_on_trial(agent))
-        return agent->guard.progress.answers ? "its version runs" : steps[STEP_START];
+        return agent->vitals.run.answers ? "its version runs" : steps[STEP_START];
     if (step == STEP_REINIT && !runtime_makes_backups(agent->runtime))
         return "the new version is installed, without a backup";
     return steps[step];

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
-#include "node/guard/health.h"
+#include "node/guard/guard.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/internal.h"
@@ -98,7 +98,7 @@ static void describe_rolling(const struct agent *agent, struct checklist_facts *
  * report's hindrances already. */
 static void describe_node(const struct agent *agent, struct checklist_facts *facts)
 {
-    const struct node_health health = health_judge_node(agent);
+    const struct node_health health = guard_judge_health(agent);
     if (facts->is_follower || !agent_is_ready(agent) || facts->upgrade->has_halted ||
         agent_node_or_chain_is_upgrading(agent))
         return;

@@ -72,11 +72,11 @@ static bool has_read_first_headers(const struct agent *agent)
 
 bool era_has_node_entered(const struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
-    const struct height proven = height_before(own->latest, PAST_BLOCKS);
+    const struct height proven =
+        height_before(height_at(vitals_get_height(&agent->vitals)), PAST_BLOCKS);
     uint64_t era = agent->owner.requests.era;
-    if (!agent_is_ready(agent) || !own->answers || agent->node.step != STEP_NONE ||
-        own->seen_ms < agent->queries.node_started_ms || proven.n == 0)
+    if (!agent_is_ready(agent) || !agent->vitals.run.answers || agent->node.step != STEP_NONE ||
+        proven.n == 0)
         return false;
     if (!agent->upgrade->timed)
         return proven.n > era;
@@ -89,20 +89,20 @@ static bool is_noted_lately(const struct agent *agent)
 {
     int64_t seen_ms = agent->upgrade->era_seen_ms;
     return is_recent(seen_ms, NOTE_MS) && agent->upgrade->era_seen == agent->owner.requests.era &&
-           seen_ms > agent->queries.node_started_ms && seen_ms > agent->alarm.node_started_ms;
+           seen_ms > agent->vitals.run.began_ms;
 }
 
 void era_follow_node(struct agent *agent)
 {
     struct owner_record *owner = &agent->owner;
     const struct query_plan *plan = plan_find_passed_switch(agent);
-    int64_t rose_ms = agent->guard.progress.rose_ms;
+    int64_t rose_ms = agent->vitals.run.rose_ms;
     if (!agent->runtime || agent_node_is_upgrading(agent))
         return;
     if (plan)
         requests_enter_era(&owner->requests, (uint64_t)plan->upgrade_time_s);
-    if (rose_ms <= agent->upgrade->era_seen_ms || rose_ms < agent->queries.node_started_ms ||
-        is_noted_lately(agent) || !era_has_node_entered(agent) || !has_read_first_headers(agent))
+    if (rose_ms <= agent->upgrade->era_seen_ms || is_noted_lately(agent) ||
+        !era_has_node_entered(agent) || !has_read_first_headers(agent))
         return;
     agent->upgrade->era_seen_ms = rose_ms;
     agent->upgrade->era_seen = owner->requests.era;
@@ -130,7 +130,7 @@ bool era_is_version_earlier(const struct agent *agent, const char *version)
 
 bool era_rules_out_version(const struct agent *agent, const char *version)
 {
-    uint64_t era = agent->owner.requests.era, height = agent->guard.progress.height;
+    uint64_t era = agent->owner.requests.era, height = vitals_get_height(&agent->vitals);
     bool has_returned = !agent->upgrade->timed && ((height > 0 && height < era) ||
                                                    halt_settings_skip_height(agent->settings, era));
     return !has_returned &&

@@ -337,7 +337,6 @@ static void remember_new_plan(struct halt *halt, const struct query_plan *plan,
                agent_now().ms < chain_upgrade_time(plan).ms;
     halt_update_confirmation_need(halt);
     kept->placed = 0;
-    halt->agent->upgrade->node.falls = 0;
 }
 
 /* Converts the chain's plan into the form that the state machine takes. */
@@ -444,7 +443,7 @@ static void report_if_prepared(struct halt *halt)
  * operator has not confirmed the upgrade since. Its data might be half unpacked. */
 static bool is_held_by_maintenance(const struct halt *halt)
 {
-    return agent_is_in_maintenance(halt->agent) && !halt->agent->guard.progress.answers &&
+    return agent_is_in_maintenance(halt->agent) && !halt->agent->vitals.run.answers &&
            !halt->agent->owner.is_lent &&
            instant_since(agent_now(), halt->core.memory.plan.time) >= 0;
 }

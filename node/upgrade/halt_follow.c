@@ -21,7 +21,7 @@ static bool might_have_missed_halt(const struct halt *halt)
 {
     return halt_is_planned(halt) && halt->core.behind.n == 0 && !halt->policy.asks &&
            instant_since(agent_now(), halt->core.memory.plan.time) >= STILL_MS &&
-           zclock_mono() - halt->agent->guard.progress.rose_ms >= STILL_MS;
+           zclock_mono() - halt->agent->vitals.course.rose_ms >= STILL_MS;
 }
 
 /* Returns whether the follower's attempt has begun, can still be abandoned, and makes no blocks. */
@@ -49,7 +49,7 @@ static void report_first_height(struct halt *halt, uint32_t endpoint, uint64_t f
         return;
     event.shown.first = height_at(first);
     event.shown.is_new_id = is_new_id;
-    event.shown.stored = height_at(halt->agent->sight.stored);
+    event.shown.stored = height_at(vitals_get_height(&halt->agent->vitals));
     if (event.shown.stored.n == 0) /* the node has not answered since the agent's start */
         event.shown.stored = halt->agent->found.head;
     event.shown.missed = node_height_bound_missed_blocks(halt->agent, before.plan.time);

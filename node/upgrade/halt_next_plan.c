@@ -40,7 +40,8 @@ static void on_plan_answered(void *owner, const struct rpc_answer *answer)
 static bool has_halted_again(const struct halt *halt)
 {
     const struct ladder_memory *m = &halt->core.memory;
-    return halt->next_plan.time.ms > 0 && halt->agent->sight.stored_ms >= halt->next_plan.time.ms &&
+    return halt->next_plan.time.ms > 0 &&
+           vitals_get_answer(&halt->agent->vitals)->block.time.ms >= halt->next_plan.time.ms &&
            !m->stalled && instant_since(agent_clock(halt->agent), m->since) >= STILL_MS;
 }
 

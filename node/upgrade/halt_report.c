@@ -480,7 +480,7 @@ const char *halt_describe_step(const struct halt *halt)
     const struct ladder_memory *m = &halt->core.memory;
     if (m->state < LADDER_HALTED)
         return "the chain has halted";
-    if (m->state == LADDER_LAUNCHED && halt->agent->guard.progress.answers)
+    if (m->state == LADDER_LAUNCHED && halt->agent->vitals.run.answers)
         return "its node runs, and has no block yet";
     if (m->state == LADDER_LAUNCHED && m->ends > 0)
         return "its node has exited without a block, and is started again";
@@ -565,8 +565,8 @@ static void fill_attempt(const struct halt *halt, struct report_ladder *ladder)
     ladder->first = m->begun ? attempt.first.n : 0;
     ladder->proof = m->begun ? attempt.first.n + halt->policy.trial : 0;
     ladder->seen = m->seen.n;
-    ladder->makes_blocks = m->state == LADDER_ENROLLED && halt->agent->guard.progress.answers &&
-                           !guard_is_node_stalled(halt->agent);
+    ladder->makes_blocks = m->state == LADDER_ENROLLED && halt->agent->vitals.run.answers &&
+                           !vitals_is_node_stalled(&halt->agent->vitals);
     ladder->power = halt_sum_power(halt);
     const struct return_power bound = sum_return_power(halt, &ladder->power);
     ladder->power.returning = bound.able;

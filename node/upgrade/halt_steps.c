@@ -331,8 +331,6 @@ bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault 
     bool has_new_version = halt->kept.placed == 1; /* only the first attempt installs it */
     snprintf(agent->node.facts.plan, sizeof agent->node.facts.plan, "%s",
              step->back && has_new_version ? halt->kept.name : "");
-    if (step->kind == STEP_STOP)
-        sight_forget(agent);
     /* The way back leads to the version that runs, unless that is on trial and has not worked
      * yet. */
     if (step->kind == STEP_STOP && !halt->core.memory.begun && !guard_is_new_version_silent(agent))

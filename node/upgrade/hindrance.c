@@ -5,7 +5,6 @@
 
 #include "node/base/node_options.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/home/halt_settings.h"
 #include "node/home/launch_settings.h"
 #include "node/home/places.h"
@@ -76,7 +75,7 @@ static const struct query_plan *find_plan_against_settings(const struct agent *a
 static bool would_settings_halt_node(const struct agent *agent, uint64_t height, int64_t left_ms,
                                      struct fault *why)
 {
-    const uint64_t head = guard_chain_height(agent);
+    const uint64_t head = vitals_find_head(&agent->vitals);
     const struct agreed_record *agreed = agreed_summarize(agent).record;
     if (height == 0)
         height = head + (uint64_t)(left_ms > 0 ? left_ms / agent_pace_ms(agent) : 0);
@@ -137,7 +136,7 @@ bool hindrance_applies_to_halt(const struct agent *agent)
         would_settings_halt_node(agent, 0, plan->upgrade_time_s * 1000 - agent_now().ms, &why))
         return true;
     return upgrade_is_host_unfit(&agent->node.findings) || (hindered && !hindered->instate) ||
-           would_exit_for_own_signature(agent, false) || health_judge_node(agent).is_alone ||
+           would_exit_for_own_signature(agent, false) || guard_judge_health(agent).is_alone ||
            ready_get_change(agent->upgrade->program.ready) == FETCH_REPLACED_DESPITE_CHECKSUM;
 }
 
@@ -169,7 +168,7 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
                            advice_mention(SHELL_LINE("stagger", "reboot"),
                                           "set it to 0 in the node's app.toml or arguments, and "
                                           "then restart the node"));
-    if (halts && health_judge_node(agent).is_alone)
+    if (halts && guard_judge_health(agent).is_alone)
         add_host_hindrance(upgrade, true,
                            "its node has had no peers for over a minute, so it would not reach the "
                            "halt: check its sentries, persistent_peers and the firewall",

@@ -176,7 +176,6 @@ void rehearse_add_driver_variables(const struct settings *settings, struct argv 
 struct node_height {
     struct wake *look;
     int64_t looked_ms; /* zclock_mono() of the latest look or answer */
-    uint32_t falls;    /* exits since the latest answer, while a plan was due */
 };
 
 /* Creates the timer that polls the node's heights. */
@@ -236,16 +235,9 @@ void verdict_record_attempt(struct halt *halt, const struct ladder_memory *befor
 
 #define OPENING_MS 15000 /* after its start, most nodes have locked their databases by then */
 
-/* What has been seen of the node since the agent last started it. */
-struct supervised_node {
-    uint64_t falls;                /* runtime_falls() at the latest look */
-    int64_t started_ms, exited_ms; /* zclock_mono(); exited_ms 0: not since its latest answer */
-    bool has_answered;
-};
-
 /* Returns whether the node answers, has exited by itself, or neither, as when its operator has
- * stopped it. `answers` means that it has just reported its heights. */
-enum height_node supervised_classify_node(struct agent *agent, bool answers);
+ * stopped it. */
+enum height_node supervised_classify_node(const struct agent *agent);
 /* Adds to the facts whether the agent has to start the node, and what is not known of it. */
 void supervised_add_facts(struct agent *agent);
 
@@ -254,7 +246,6 @@ void supervised_add_facts(struct agent *agent);
 struct upgrade_at_height {
     bool manages;       /* versions_are_switched(); otherwise the operator changes the binary */
     bool is_supervised; /* it does, and others keep the node running; the next is for that */
-    struct supervised_node supervised;
     struct height_machine machine;
     struct height_plan plan; /* that comes or is due */
     struct height_facts facts;

@@ -5,9 +5,9 @@
 
 #include "node/base/argv.h"
 #include "node/base/json_value.h"
-#include "node/state/sight.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
+#include "node/vitals/writer.h"
 #include "proto/base/encoding.h"
 #include "proto/base/utc.h"
 
@@ -218,8 +218,8 @@ static void on_export_ended(void *owner, bool ok, const char *text)
     uint32_t exported = ok ? unexported_parse(loss->line) : 0;
     plan_notes_put(&agent->upgrade->notes, "export",
                    json_pack("{s:o, s:o, s:o, s:o}", "version", json_text(loss->version),
-                             "reported", json_text(agent->sight.version), "tried",
-                             unexported_to_json(loss->tried), "modules",
+                             "reported", json_text(vitals_get_application(&agent->vitals)->version),
+                             "tried", unexported_to_json(loss->tried), "modules",
                              unexported_to_json(exported)),
                    NULL);
     agent_changed(agent);
@@ -260,7 +260,7 @@ static void export_if_due(struct agent *agent, int64_t left_ms)
                                          .done = on_export_ended};
     text_fit(upgrade->loss.version, sizeof upgrade->loss.version, "%s",
              runtime_version(agent->runtime));
-    sight_request(agent); /* commands know the version only as the node reports it */
+    writer_ask_heights(agent); /* commands know the version only as the node reports it */
     upgrade->loss.tried = found;
     upgrade->loss.exported_ms = zclock_mono();
     upgrade->loss.errand = agent_start_child(agent, config, REHEARSAL_LOG, &fault);
@@ -329,8 +329,9 @@ static void follow_coming_plan(struct agent *agent)
     }
     int64_t left_ms = instant_since(chain_upgrade_time(plan), upgrade_now(agent));
     export_if_due(agent, left_ms);
-    uint64_t halted_at =
-        node_height_shows_halt(agent, chain_upgrade_time(plan)) ? agent->sight.applied : 0;
+    uint64_t halted_at = node_height_shows_halt(agent, chain_upgrade_time(plan))
+                             ? vitals_get_application(&agent->vitals)->applied
+                             : 0;
     bool is_same = upgrade->loss.proposal == plan->proposal &&
                    upgrade->loss.was_due == (left_ms <= 0) && upgrade->loss.halted_at == halted_at;
     if (upgrade->loss.is_asking || (is_same && zclock_mono() < upgrade->loss.again_ms))

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/upgrade/internal.h"
 
 #define GOSSIP_MS 20000 /* in which a new agent hears the others */
@@ -26,11 +26,11 @@ bool halt_has_network_left(const struct agent *agent)
     const struct halt *halt = agent->upgrade ? &agent->upgrade->halt : NULL;
     if (!halt || !agent->chain || !halt->begun || halt->core.memory.begun ||
         halt->core.memory.state == LADDER_NONE || halt->core.memory.state > LADDER_HALTED ||
-        agent_is_follower(agent) || guard_is_node_rising(agent))
+        agent_is_follower(agent) || vitals_is_node_rising(&agent->vitals))
         return false;
     const struct roll_question guides = {.ask = ROLL_LAST, .except = halt->voters.self};
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    if (zclock_mono() - agent->alarm.started_ms < GOSSIP_MS ||
+    if (zclock_mono() - agent->vitals.opened_ms < GOSSIP_MS ||
         (halt->voters.roll.count > 0 && roll_power(&halt->voters.roll, guides) > 0))
         return false;
     for (uint32_t i = 1; i < all->count; i++)

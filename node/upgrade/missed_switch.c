@@ -8,6 +8,7 @@
 #include "node/guard/guard.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
+#include "node/vitals/writer.h"
 
 #define HALT_BLOCKS 3 /* that can have the plan's time or a later one */
 
@@ -66,7 +67,7 @@ static const struct query_plan *find_switch_in_log(const struct agent *agent,
 {
     const struct chain_facts *facts = agent_facts(agent);
     char name[sizeof room->name];
-    if (!failure_read_switch_name(&agent->guard.cause.line, name, sizeof name))
+    if (!failure_read_switch_name(&vitals_get_failure(&agent->vitals)->line, name, sizeof name))
         return NULL;
     if (has_name(&facts->current, name) && plan_is_past(agent, &facts->current))
         return &facts->current;
@@ -75,7 +76,9 @@ static const struct query_plan *find_switch_in_log(const struct agent *agent,
     if (read_switch_from_history(agent, name, INT64_MAX, room))
         return has_later_plan_passed(agent, room->upgrade_time_s) ? room : NULL;
     describe_switch(room, name, facts->current.upgrade_time_s - 1, 0);
-    return has_later_plan_passed(agent, agent->sight.stored_ms / 1000) ? room : NULL;
+    return has_later_plan_passed(agent, vitals_get_answer(&agent->vitals)->block.time.ms / 1000)
+               ? room
+               : NULL;
 }
 
 /* Returns whether the installed version has followed the chain since this switch. */
@@ -88,7 +91,7 @@ static bool has_version_passed(const struct agent *agent, const struct query_pla
 static bool is_node_halted_for(const struct agent *agent, const struct query_plan *plan)
 {
     return node_height_shows_halt(agent, chain_upgrade_time(plan)) &&
-           agent->sight.stored + 1 < view_head(agent_view(agent)).n &&
+           vitals_get_height(&agent->vitals) + 1 < view_head(agent_view(agent)).n &&
            !has_version_passed(agent, plan);
 }
 
@@ -97,11 +100,11 @@ static bool is_node_halted_for(const struct agent *agent, const struct query_pla
 static const struct query_plan *find_switch_at_last_block(struct agent *agent,
                                                           struct query_plan *room)
 {
-    int64_t last_ms = agent->sight.stored_ms;
+    int64_t last_ms = vitals_get_answer(&agent->vitals)->block.time.ms;
     int64_t near_ms = HALT_BLOCKS * (agent_pace_ms(agent) + agent_get_idle_gap_ms(agent));
-    if (!guard_is_node_stuck(agent))
+    if (!vitals_is_node_stuck(&agent->vitals))
         return NULL;
-    sight_request(agent);
+    writer_ask_heights(agent);
     bool is_due = has_later_plan_passed(agent, last_ms / 1000) &&
                   read_switch_from_history(agent, NULL, last_ms / 1000, room) &&
                   last_ms - chain_upgrade_time(room).ms < near_ms + HALTED_MS;
@@ -115,7 +118,7 @@ static bool keeps_exiting(const struct agent *agent)
     if (!agent_node_is_between_starts(agent))
         return false;
     if (plan_find_latest(agent) != plan_find_passed_switch(agent))
-        return guard_is_crashing(agent) && !guard_is_on_trial(agent) &&
+        return vitals_is_crashing(&agent->vitals) && !guard_is_on_trial(agent) &&
                era_is_running_version_earlier(agent);
     return node_height_keeps_exiting(agent) && !era_has_running_version(agent);
 }
@@ -138,7 +141,7 @@ static const struct query_plan *find_missed_switch(struct agent *agent, struct q
         return is_installed(agent, due) ? NULL : due;
     if (!passed || is_installed(agent, passed))
         return NULL;
-    sight_request(agent);
+    writer_ask_heights(agent);
     if (is_node_halted_for(agent, passed))
         return passed;
     *is_guess = keeps_exiting(agent);

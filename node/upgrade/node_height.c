@@ -1,12 +1,12 @@
 /* Detects a halt and follows an attempt's progress, from the blocks that the node has stored and
- * executed (state/sight.h). */
+ * executed. */
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/rpc/reply.h"
 #include "node/home/places.h"
 #include "node/upgrade/internal.h"
 #include "node/state/pace.h"
+#include "node/vitals/writer.h"
 #include "proto/base/encoding.h"
 #include "proto/base/json_file.h"
 #include "proto/block/header.h"
@@ -49,7 +49,7 @@ void node_height_schedule_poll(struct agent *agent)
      * would keep postponing the next one. */
     const struct node_height *node = &agent->upgrade->node;
     int64_t left_ms = node->looked_ms + choose_poll_interval(&agent->upgrade->halt) - zclock_mono();
-    if (agent->sight.ticket == 0)
+    if (!writer_awaits_heights(agent))
         wake_set(node->look, left_ms > 0 ? left_ms : 0);
 }
 
@@ -83,11 +83,11 @@ static const struct view_pulse *find_first_due_block(const struct view *view, st
  * executes the first block at or after the plan's time, and never the next, so a node that has
  * stored that next one has halted for good, however slow it is. The validator set after it decides
  * the upgrade, so unless it is the latest block read, this only asks the feed to read on. */
-static void report_node_heights(struct halt *halt, const struct reply_status *status)
+static void report_node_heights(struct halt *halt, const struct vitals_answer *status)
 {
     struct agent *agent = halt->agent;
     const struct view *view = agent_view(agent);
-    uint64_t stored = (uint64_t)status->latest_height;
+    uint64_t stored = status->block.height;
     struct ladder_event event = {.kind = LADDER_NODE};
     if (!view || !agent->follow.ready || strcmp(status->chain_id, agent->self.chain_id) != 0)
         return;
@@ -95,14 +95,15 @@ static void report_node_heights(struct halt *halt, const struct reply_status *st
         feed_look(agent->feed);
         return;
     }
-    const struct view_pulse *pulse = view_pulse(view, height_at(agent->sight.applied));
+    const struct view_pulse *pulse =
+        view_pulse(view, height_at(vitals_get_application(&agent->vitals)->applied));
     struct height executed;
     event.node.is_last = find_first_due_block(view, halt->core.memory.plan.time, &executed) &&
                          executed.n + 1 == stored;
     event.node.stored = height_at(stored);
-    event.node.applied = height_at(agent->sight.applied);
+    event.node.applied = height_at(vitals_get_application(&agent->vitals)->applied);
     event.node.time = pulse ? pulse->time : (struct instant){0};
-    memcpy(event.node.hash, status->latest_hash, HASH_SIZE);
+    memcpy(event.node.hash, status->hash, HASH_SIZE);
     voters_follow_set(halt);
     halt->event(halt, event);
 }
@@ -160,11 +161,11 @@ static bool infer_halt_from_precommit(const struct halt *halt, struct ladder_eve
 
 bool node_height_shows_halt(const struct agent *agent, struct instant time)
 {
-    const struct node_sight *node = &agent->sight;
+    const struct vitals_application *node = vitals_get_application(&agent->vitals);
     const struct ladder_plan plan = {.time = time};
-    return node->answered_ms > 0 &&
+    return node->stored == vitals_get_height(&agent->vitals) &&
            ladder_stands(&plan, height_at(node->stored), height_at(node->applied),
-                         (struct instant){node->stored_ms});
+                         node->stored_time);
 }
 
 bool node_height_keeps_exiting(const struct agent *agent)
@@ -172,7 +173,13 @@ bool node_height_keeps_exiting(const struct agent *agent)
     bool exits_in_turn = agent_turn_cannot_start(agent) &&
                          agent->core.memory.attempts >= FALLS_MIN &&
                          !guard_is_new_version_silent(agent);
-    return agent->upgrade->node.falls >= FALLS_MIN || exits_in_turn;
+    const struct vitals_exits *exits = &agent->vitals.exits;
+    int64_t due_for_ms =
+        instant_since(upgrade_now(agent), agent->upgrade->halt.kept.memory.plan.time);
+    bool exits_since_plan = agent->upgrade->halt.on && !agent->upgrade->at_height.is_supervised &&
+                            exits->without_answer >= FALLS_MIN &&
+                            zclock_mono() - exits->times_ms[FALLS_MIN - 1] <= due_for_ms;
+    return exits_since_plan || exits_in_turn;
 }
 
 /* Tells the state machine where the chain has halted if the node keeps exiting, from blocks read
@@ -190,7 +197,7 @@ static void report_halt_of_exiting_node(struct halt *halt)
 
 /* Tells the state machine that the node answers and which block of the attempt it has. The node
  * has verified that block itself. */
-static void report_attempt_progress(struct halt *halt, const struct reply_status *status)
+static void report_attempt_progress(struct halt *halt, const struct vitals_answer *status)
 {
     const struct ladder_memory *m = &halt->core.memory;
     struct ladder_rung attempt = halt_get_attempt(halt);
@@ -201,7 +208,7 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
         halt->event(halt, (struct ladder_event){.kind = LADDER_ANSWERED});
     struct ladder_event event = {.kind = LADDER_BLOCK};
     event.block.attempt = attempt.attempt;
-    event.block.height = height_at((uint64_t)status->latest_height);
+    event.block.height = height_at(status->block.height);
     if (event.block.height.n >= attempt.first.n && event.block.height.n > m->seen.n)
         halt->event(halt, event);
 }
@@ -210,18 +217,16 @@ static void report_attempt_progress(struct halt *halt, const struct reply_status
 
 /* Passes the node's height to the state machine of an upgrade with a halt. An upgrade at a height
  * is woken when the node begins or ceases to answer. */
-static void on_node_seen(struct agent *agent, enum sight_news news,
-                         const struct reply_status *status)
+static void on_node_seen(struct agent *agent, enum heights_news news)
 {
     struct upgrade *upgrade = agent->upgrade;
-    if (news == SIGHT_APPLIED)
-        upgrade->node.falls = 0;
-    else if (status && halt_is_launched(&upgrade->halt))
+    const struct vitals_answer *status = news >= HEIGHTS_TOLD ? &agent->vitals.run.answer : NULL;
+    if (status && halt_is_launched(&upgrade->halt))
         report_attempt_progress(&upgrade->halt, status);
     else if (status && is_before_node_stop(upgrade->halt.core.memory.state))
         report_node_heights(&upgrade->halt, status);
-    else if (news == SIGHT_STORED_ANEW ||
-             (news == SIGHT_FELL_SILENT && upgrade->at_height.is_supervised))
+    else if (news == HEIGHTS_TOLD_ANEW ||
+             (news == HEIGHTS_FELL_SILENT && upgrade->at_height.is_supervised))
         wake_set(upgrade->at_height.soon, 0);
     schedule_next_poll(agent);
 }
@@ -234,19 +239,17 @@ static void on_poll_due(void *owner)
                is_before_node_stop(agent->upgrade->halt.core.memory.state) &&
                choose_poll_interval(&agent->upgrade->halt) <= CALM_MS;
     if (halt_is_launched(&agent->upgrade->halt))
-        sight_request_stored(agent);
+        writer_ask_stored_height(agent);
     else if (due && agent_node_is_between_starts(agent))
         report_halt_of_exiting_node(&agent->upgrade->halt);
     else if (due)
-        sight_request(agent);
+        writer_ask_heights(agent);
     schedule_next_poll(agent);
 }
 
 void node_height_record_exit(struct agent *agent)
 {
     struct halt *halt = &agent->upgrade->halt;
-    if (upgrade_now(agent).ms >= halt->kept.memory.plan.time.ms)
-        agent->upgrade->node.falls++;
     if (halt_is_launched(halt))
         halt_steps_report_exit(halt);
 }
@@ -261,8 +264,8 @@ static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height 
     const struct view_pulse *pulse = head.n > 0 ? view_pulse(agent_view(agent), head) : NULL;
     if (!pulse || head.n != agent->found.head.n || agent_block_ms(agent) <= 0)
         return 0;
-    const struct feed_own *own = agent_get_own_node(agent);
-    if (agent_may_idle(agent) && own->answers && !own->catching_up && own->latest.n >= head.n)
+    if (agent_may_idle(agent) && agent->vitals.run.answers &&
+        !agent->vitals.run.answer.is_catching_up && vitals_get_height(&agent->vitals) >= head.n)
         return 0;
     return pace_estimate_blocks(pace_measure(agent), instant_since(agent_now(), pulse->time));
 }
@@ -270,7 +273,9 @@ static uint64_t estimate_unseen_blocks(const struct agent *agent, struct height 
 /* Returns `read`, or a later block that the node has shown. */
 static uint64_t add_node_height(const struct agent *agent, uint64_t read)
 {
-    uint64_t head = read > 0 && read < agent->sight.stored ? agent->sight.stored : read;
+    uint64_t head = read > 0 && read < vitals_get_height(&agent->vitals)
+                        ? vitals_get_height(&agent->vitals)
+                        : read;
     return head < agent->guard.needed.height ? agent->guard.needed.height : head;
 }
 
@@ -291,13 +296,13 @@ struct height node_height_find_reached(const struct agent *agent)
     if (!halt_is_planned(halt) || upgrade_now(agent).ms < halt->core.memory.plan.time.ms ||
         node_height_keeps_exiting(agent))
         return HEIGHT_NONE;
-    uint64_t shown = agent->guard.progress.height, signed_to = place_signed_height(halt->home);
+    uint64_t shown = vitals_get_height(&agent->vitals), signed_to = place_signed_height(halt->home);
     return height_at(shown > signed_to ? shown : signed_to);
 }
 
 uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct instant due)
 {
-    int64_t missed_ms = due.ms - agent->sight.stored_ms;
+    int64_t missed_ms = due.ms - vitals_get_answer(&agent->vitals)->block.time.ms;
     return HALT_BLOCKS +
            (uint64_t)(missed_ms > 0 ? 2 * missed_ms / pace_measure(agent).busy_ms : 0);
 }
@@ -307,14 +312,13 @@ uint64_t node_height_bound_missed_blocks(const struct agent *agent, struct insta
 bool node_height_open(struct agent *agent, struct fault *fault)
 {
     struct node_height *node = &agent->upgrade->node;
-    agent->sight.listener = on_node_seen;
+    writer_listen_to_heights(agent, on_node_seen);
     return wake_open(&node->look, agent->loop, on_poll_due, agent, fault);
 }
 
 void node_height_close(struct agent *agent)
 {
     struct node_height *node = &agent->upgrade->node;
-    sight_forget(agent);
-    agent->sight.listener = NULL;
+    writer_listen_to_heights(agent, NULL);
     wake_destroy(&node->look);
 }

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/readiness.h"
@@ -65,7 +64,7 @@ static bool is_within_limit(const struct agent *agent)
 
 static struct host_note make_note(const struct agent *agent, bool is_trying, bool has_passed)
 {
-    const struct node_health health = health_judge_node(agent);
+    const struct node_health health = guard_judge_health(agent);
     bool is_down = !health_is_ready(health) && !agent_node_or_chain_is_upgrading(agent);
     unsigned marks = (is_trying && is_within_limit(agent) ? HOST_IS_TRYING : 0U) |
                      (is_down ? HOST_NODE_IS_DOWN : 0U) |

@@ -178,7 +178,8 @@ const struct query_plan *plan_find_passed_switch(const struct agent *agent)
 bool plan_is_cancellation_known(const struct agent *agent, struct instant due)
 {
     return upgrade_now(agent).ms < due.ms ||
-           (agent_facts(agent)->plan_at.endpoint == 0 && agent->sight.stored_ms >= due.ms);
+           (agent_facts(agent)->plan_at.endpoint == 0 &&
+            vitals_get_answer(&agent->vitals)->block.time.ms >= due.ms);
 }
 
 const char *plan_read_info(const struct agent *agent, const char *name)

@@ -12,7 +12,6 @@
 #include "node/base/json_value.h"
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
-#include "node/guard/health.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/binary_groups.h"
 #include "node/upgrade/internal.h"
@@ -51,14 +50,14 @@ static void compute_plan_id(const struct upgrade_report *upgrade, uint8_t id[STA
 /* Returns whether the node has just been started, still loads its data, or is catching up. */
 static bool is_node_on_its_way(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    int64_t started_ms = agent->alarm.node_started_ms;
-    if (guard_is_crashing(agent) || agent->guard.cause.line.kind != FAILURE_NONE ||
-        guard_is_signer_away(agent) || agent_is_in_maintenance(agent))
+    int64_t started_ms = agent->vitals.run.began_ms;
+    if (vitals_is_crashing(&agent->vitals) ||
+        vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE ||
+        vitals_is_signer_away(&agent->vitals) || agent_is_in_maintenance(agent))
         return false;
-    return is_recent(started_ms != 0 ? started_ms : agent->guard.key.opened_ms, WORK_START_MS) ||
-           (agent->alarm.is_loading && is_recent(started_ms, LOADS_MS)) ||
-           (progress->catches_up && guard_is_node_rising(agent));
+    return vitals_measure_watched_run_ms(&agent->vitals) < WORK_START_MS ||
+           (guard_is_node_loading(agent) && is_recent(started_ms, LOADS_MS)) ||
+           (agent->vitals.run.answer.is_catching_up && vitals_is_node_rising(&agent->vitals));
 }
 
 /* Builds this agent's statement. Its word is ROLL_SILENT if the agent cannot tell. */

@@ -303,10 +303,11 @@ static bool lacks_installer(const struct agent *agent)
 static bool would_lose_data_of_halt(const struct agent *agent)
 {
     uint32_t backups = 0;
-    if (!*agent->node.missed || !agent_is_ready(agent) || agent->sight.stored == 0 ||
+    if (!*agent->node.missed || !agent_is_ready(agent) || vitals_get_height(&agent->vitals) == 0 ||
         !backup_count(agent->settings, &backups, NULL) || backups > 0)
         return false;
-    uint64_t final_height = agent->sight.stored + 1 + agent->upgrade->halt.policy.trial;
+    uint64_t final_height =
+        vitals_get_height(&agent->vitals) + 1 + agent->upgrade->halt.policy.trial;
     return view_head(agent_view(agent)).n < final_height;
 }
 

@@ -5,7 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/base/node_options.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/home/places.h"
 #include "node/rpc/reply.h"
 #include "node/upgrade/internal.h"
@@ -69,7 +69,7 @@ static void on_peers_listed(void *owner, const struct rpc_answer *answer)
 
 void sentries_poll(struct agent *agent, struct sentry_watch *watch)
 {
-    if (watch->ticket != 0 || agent_is_follower(agent) || !agent_get_own_node(agent)->answers ||
+    if (watch->ticket != 0 || agent_is_follower(agent) || !agent->vitals.run.answers ||
         (watch->asked_ms != 0 && zclock_mono() - watch->asked_ms < AGAIN_MS))
         return;
     watch->asked_ms = zclock_mono();

@@ -3,7 +3,7 @@
  * what it has prepared, so the agent names that as not checked.
  *
  * A node depends on no sentry if its peers are all validators, or enough for a block. Otherwise it
- * does if all peers are its operator's own (guard/witness.h). On KIRA and DCL, whose validators
+ * does if all peers are its operator's own (vitals/witness.h). On KIRA and DCL, whose validators
  * know each other, it also does if it has only a few peers, or looks for no more. */
 #ifndef STAGGER_NODE_UPGRADE_SENTRIES_H
 #define STAGGER_NODE_UPGRADE_SENTRIES_H

@@ -3,7 +3,6 @@
 
 #include "node/driver/remedy.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/situation.h"
 
@@ -73,24 +72,25 @@ struct advice situation_advise_comparison(const struct agent *agent)
 
 bool situation_is_signing_state_ahead(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
     const struct guard_signing *signing = &agent->guard.signing;
-    uint64_t next = progress->height + 1;
-    if (!progress->answers || !guard_is_node_stalled(agent) || signing->is_file_lower ||
-        progress->height == 0 || agent_is_follower(agent))
+    uint64_t next = vitals_get_height(&agent->vitals) + 1;
+    if (!agent->vitals.run.answers || !vitals_is_node_stalled(&agent->vitals) ||
+        signing->is_file_lower || vitals_get_height(&agent->vitals) == 0 ||
+        agent_is_follower(agent))
         return false;
-    if (witness_measure_alone_ms(agent) > 0 && !guard_is_halt_proven(agent))
+    if (vitals_measure_alone_ms(&agent->vitals) > 0 && !vitals_is_halt_proven(&agent->vitals))
         return false;
-    bool are_others_ahead =
-        (witness_is_fresh(&progress->others) && progress->others.height > next) ||
-        (witness_is_fresh(&progress->peers) && progress->peers.height > next + 1);
+    bool are_others_ahead = (vitals_is_report_fresh(&agent->vitals, VITALS_OTHERS) &&
+                             agent->vitals.course.reports[VITALS_OTHERS].height > next) ||
+                            (vitals_is_report_fresh(&agent->vitals, VITALS_PEERS) &&
+                             agent->vitals.course.reports[VITALS_PEERS].height > next + 1);
     return signing->copy.point.height > next && !are_others_ahead;
 }
 
 struct advice situation_advise_on_signing_state(const struct agent *agent)
 {
     const struct guard_signing *signing = &agent->guard.signing;
-    if (signing->copy.point.height == agent->guard.progress.height + 1)
+    if (signing->copy.point.height == vitals_get_height(&agent->vitals) + 1)
         return advice_say(
             "its key has signed for the next block, and its node lacks those votes; "
             "put back the WAL that a restore has replaced, unless all validators have "

@@ -5,7 +5,7 @@
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
@@ -34,7 +34,7 @@ static int64_t measure_age_ms(const struct agent *agent, int64_t at_ms)
 /* A new agent reports before it has a driver. */
 static bool is_node_up(const struct agent *agent)
 {
-    return agent->runtime && runtime_health(agent->runtime) == RUNTIME_UP;
+    return agent->vitals.process.state == VITALS_PROCESS_UP;
 }
 
 /* Returns after how long without a block a chain counts as standing. */
@@ -53,10 +53,10 @@ static void add_others_height(const struct agent *agent, uint64_t height,
                               struct situation_facts *facts)
 {
     const struct situation_watch *watch = &agent->upgrade->situation;
-    const struct guard_progress *progress = &agent->guard.progress;
     int64_t age_ms = height > watch->others_height ? 0 : measure_age_ms(agent, watch->rose_ms);
     facts->others_height = height;
-    if (progress->answers && height == progress->height + 1 && age_ms < FOLLOWS_MS)
+    if (agent->vitals.run.answers && height == vitals_get_height(&agent->vitals) + 1 &&
+        age_ms < FOLLOWS_MS)
         return;
     if (agent_may_idle(agent) || age_ms < choose_still_ms(agent))
         facts->of.course = COURSE_CONTINUES;
@@ -72,8 +72,8 @@ static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
     bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
                       (stands && signing->copy.point.round > 0);
     return lacks_vote && !signing->is_file_lower &&
-           !is_recent(agent->guard.progress.height_ms, BEGINS_MS) &&
-           signing->copy.point.height == agent->guard.progress.height + 1 &&
+           !is_recent(agent->vitals.run.height_ms, BEGINS_MS) &&
+           signing->copy.point.height == vitals_get_height(&agent->vitals) + 1 &&
            (int64_t)signing->copy.point.round >= in_number(call, "round");
 }
 
@@ -81,31 +81,29 @@ static enum halt_muteness find_muteness(const struct agent *agent)
 {
     const json_t *call = rollcall_get(agent->rollcall);
     bool has_own_vote = in_bool(call, "own_vote");
-    if (guard_is_signer_away(agent))
+    if (vitals_is_signer_away(&agent->vitals))
         return MUTE_SIGNER;
-    if (witness_measure_alone_ms(agent) > 0)
+    if (vitals_measure_alone_ms(&agent->vitals) > 0)
         return !has_own_vote && in_number(call, "back") > 0 ? MUTE_CUT_OFF : MUTE_ALONE;
     bool is_ahead = !has_own_vote && situation_is_signing_state_ahead(agent);
-    return is_ahead || (agent->guard.progress.answers && has_lost_own_vote(agent, call))
+    return is_ahead || (agent->vitals.run.answers && has_lost_own_vote(agent, call))
                ? MUTE_SIGNING_STATE
                : MUTE_NOT;
 }
 
 static enum halt_activity find_activity_of_node(const struct agent *agent, bool continues)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    const struct agent_alarm *alarm = &agent->alarm;
-    if (progress->answers) {
-        bool joins = continues && is_recent(progress->height_ms, HALTED_MS);
-        bool connects = is_recent(alarm->node_started_ms, CONNECTS_MS) &&
+    if (agent->vitals.run.answers) {
+        bool joins = continues && is_recent(agent->vitals.run.height_ms, HALTED_MS);
+        bool connects = is_recent(agent->vitals.run.began_ms, CONNECTS_MS) &&
                         !in_bool(rollcall_get(agent->rollcall), "own_vote");
-        if (joins || connects || guard_is_node_rising(agent))
+        if (joins || connects || vitals_is_node_rising(&agent->vitals))
             return ACTIVITY_WORKS;
-        return guard_is_node_executing(agent) ? ACTIVITY_UNSEEN : ACTIVITY_READY;
+        return vitals_is_node_executing(&agent->vitals) ? ACTIVITY_UNSEEN : ACTIVITY_READY;
     }
-    if (alarm->is_loading || is_recent(alarm->node_started_ms, BEGINS_MS))
+    if (guard_is_node_loading(agent) || is_recent(agent->vitals.run.began_ms, BEGINS_MS))
         return ACTIVITY_WORKS;
-    return alarm->might_migrate_unseen ? ACTIVITY_UNSEEN : ACTIVITY_NONE;
+    return guard_might_migrate_unseen(agent) ? ACTIVITY_UNSEEN : ACTIVITY_NONE;
 }
 
 static enum halt_activity find_activity_of_step(const struct agent *agent)
@@ -129,7 +127,7 @@ static enum halt_activity find_activity_before_steps(const struct agent *agent,
  * version do. KIRA's agents report the blocks. */
 static bool might_peers_hide_chain(const struct agent *agent)
 {
-    return !agent->upgrade->timed && !guard_is_halt_proven(agent);
+    return !agent->upgrade->timed && !vitals_is_halt_proven(&agent->vitals);
 }
 
 /* A node without peers misses all votes, so its count says nothing about who is back. A lack that
@@ -137,9 +135,9 @@ static bool might_peers_hide_chain(const struct agent *agent)
 static void add_votes(const struct agent *agent, struct situation_facts *facts)
 {
     const json_t *call = rollcall_get(agent->rollcall);
-    if (!agent->guard.progress.answers || !rollcall_is_counted(call))
+    if (!agent->vitals.run.answers || !rollcall_is_counted(call))
         return;
-    if (witness_measure_alone_ms(agent) > 0) {
+    if (vitals_measure_alone_ms(&agent->vitals) > 0) {
         if (agent->upgrade->situation.known == SITUATION_TOO_FEW)
             facts->of.votes = VOTES_LACK_OTHERS;
         return;
@@ -163,13 +161,13 @@ static void add_votes(const struct agent *agent, struct situation_facts *facts)
  * have given it a block since the halt, or continue. The first block can be a migration. */
 static bool is_node_frozen(const struct agent *agent, enum halt_activity activity)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool has_followed = agent->instance.suspended
-                            ? agent->upgrade->halt.core.memory.seen.n > 0
-                            : progress->height > at_height_find_last_old_block(agent);
-    bool do_peers_continue = guard_is_report_rising(agent, &progress->peers) &&
-                             progress->peers.height > progress->height + 1;
-    if (!progress->answers)
+    bool has_followed = agent->instance.suspended ? agent->upgrade->halt.core.memory.seen.n > 0
+                                                  : vitals_get_height(&agent->vitals) >
+                                                        at_height_find_last_old_block(agent);
+    bool do_peers_continue =
+        vitals_is_report_rising(&agent->vitals, VITALS_PEERS) &&
+        agent->vitals.course.reports[VITALS_PEERS].height > vitals_get_height(&agent->vitals) + 1;
+    if (!agent->vitals.run.answers)
         return activity == ACTIVITY_NONE && is_node_up(agent);
     return has_followed || (activity == ACTIVITY_READY && do_peers_continue);
 }
@@ -196,7 +194,7 @@ static void add_defect(const struct agent *agent, struct node_trouble trouble,
 {
     const struct node_words *last = last_words_get(agent);
     bool has_words = trouble.is_exit && (*last->quote || last->cause != ERROR_UNKNOWN);
-    bool is_log_better = !has_words || agent->guard.progress.answers ||
+    bool is_log_better = !has_words || agent->vitals.run.answers ||
                          (last->cause == ERROR_UNKNOWN && logged->cause != ERROR_UNKNOWN);
     SET_TEXT(facts->cause, trouble.sentence ? trouble.sentence : "");
     if (logged->kind != FAILURE_NONE && is_log_better)
@@ -210,12 +208,13 @@ static void add_defect(const struct agent *agent, struct node_trouble trouble,
  * after a vote, and its RPC then keeps showing that vote. A wrong hash stays with the data. */
 static bool is_logged_failure_past(const struct agent *agent)
 {
-    enum failure_kind kind = agent->guard.cause.line.kind;
-    int64_t failed_ms = agent->witnesses.failed_ms, exit_ms = agent->alarm.exits.latest_ms;
-    bool has_restarted = agent->guard.progress.height_ms > failed_ms ||
+    enum failure_kind kind = vitals_get_failure_kind(&agent->vitals);
+    int64_t failed_ms = vitals_get_failure(&agent->vitals)->found_ms,
+            exit_ms = agent->vitals.exits.times_ms[0];
+    bool has_restarted = (failed_ms != 0 && agent->vitals.run.height_ms > failed_ms) ||
                          (exit_ms != 0 && exit_ms + READ_LATE_MS > failed_ms);
     if (kind == FAILURE_CONSENSUS) /* one that an earlier agent has found has no time */
-        return has_restarted || failed_ms == INT64_MAX;
+        return has_restarted || failed_ms == 0;
     return kind == FAILURE_DISK_FULL ? has_restarted : kind != FAILURE_WRONG_HASH;
 }
 
@@ -225,12 +224,12 @@ static void add_started_node(const struct agent *agent, struct node_trouble trou
                              struct situation_facts *facts)
 {
     const struct guard_cause *cause = &agent->guard.cause;
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool votes = progress->answers && in_bool(rollcall_get(agent->rollcall), "own_vote");
-    bool has_failed = cause->line.kind != FAILURE_NONE && !(votes && is_logged_failure_past(agent));
-    const struct failure_line *logged = has_failed ? &cause->line : &cause->rejection;
+    const struct failure_line *failure = &vitals_get_failure(&agent->vitals)->line;
+    bool votes = agent->vitals.run.answers && in_bool(rollcall_get(agent->rollcall), "own_vote");
+    bool has_failed = failure->kind != FAILURE_NONE && !(votes && is_logged_failure_past(agent));
+    const struct failure_line *logged = has_failed ? failure : &cause->rejection;
     bool continues = facts->of.course == COURSE_CONTINUES;
-    bool rejects = logged->kind == FAILURE_WRONG_HASH && progress->answers && !continues;
+    bool rejects = logged->kind == FAILURE_WRONG_HASH && agent->vitals.run.answers && !continues;
     facts->is_started = true;
     facts->of.activity = find_activity_of_node(agent, continues);
     facts->of.muteness = find_muteness(agent);
@@ -239,14 +238,14 @@ static void add_started_node(const struct agent *agent, struct node_trouble trou
     if (logged->kind == FAILURE_DISK_FULL) {
         facts->of.need = NEEDS_ROOM;
         add_logged_line(logged, facts);
-    } else if (rejects && !is_recent(progress->height_ms, HALTED_MS)) {
+    } else if (rejects && !is_recent(agent->vitals.run.height_ms, HALTED_MS)) {
         facts->of.dispute = DISPUTE_HASH;
         add_logged_line(logged, facts);
     } else if (facts->of.muteness == MUTE_SIGNER || agent->node.halted) {
         return;
     } else if (trouble.sentence && !votes) {
-        add_defect(agent, trouble, &cause->line, facts);
-    } else if (!rejects && progress->answers &&
+        add_defect(agent, trouble, failure, facts);
+    } else if (!rejects && agent->vitals.run.answers &&
                (has_failed || (logged->kind == FAILURE_WRONG_HASH && !votes))) {
         add_defect(agent, (struct node_trouble){.sentence = NULL}, logged, facts);
     }
@@ -264,11 +263,11 @@ static void add_need(enum halt_need need, const char *cause, struct situation_fa
  * after the chain's own halt is over. */
 static bool is_node_held_at_height(const struct agent *agent)
 {
-    const struct guard_progress *progress = &agent->guard.progress;
-    if (!at_height_is_on_trial(agent) || agent->node.halted || guard_is_node_rising(agent))
+    if (!at_height_is_on_trial(agent) || agent->node.halted ||
+        vitals_is_node_rising(&agent->vitals))
         return false;
-    return progress->height <= at_height_find_last_old_block(agent) || guard_is_node_stuck(agent) ||
-           agent_silent_ms(agent, HALTED_MS) > 0;
+    return vitals_get_height(&agent->vitals) <= at_height_find_last_old_block(agent) ||
+           vitals_is_node_stuck(&agent->vitals) || agent_silent_ms(agent, HALTED_MS) > 0;
 }
 
 /* Returns why the version exits or hangs. The pause between its starts can be long, so one
@@ -280,13 +279,13 @@ static struct node_trouble explain_failure_at_height(const struct agent *agent)
     const char *last_exit = agent->guard.cause.last_exit;
     bool is_starting =
         (at_height_is_switching(agent) && agent->node.step == STEP_START) ||
-        (is_node_up(agent) && !agent->guard.progress.answers &&
-         is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS) && /* a hang shows only later */
-         (agent->alarm.is_loading || is_recent(agent->alarm.node_started_ms, BEGINS_MS)));
-    if (*failure && !(is_starting && agent->guard.cause.exits == 0))
+        (is_node_up(agent) && !agent->vitals.run.answers &&
+         is_recent(agent->vitals.exits.times_ms[0], STEP_PAUSE_MS) && /* a hang shows only later */
+         (guard_is_node_loading(agent) || is_recent(agent->vitals.run.began_ms, BEGINS_MS)));
+    if (*failure && !(is_starting && agent->vitals.exits.without_block == 0))
         return (struct node_trouble){failure, agent->upgrade->at_height.is_failure_exit};
-    bool is_in_doubt = guard_is_crashing(agent) && !agent->guard.progress.answers &&
-                       is_recent(agent->alarm.node_started_ms, BEGINS_MS);
+    bool is_in_doubt = vitals_is_crashing(&agent->vitals) && !agent->vitals.run.answers &&
+                       is_recent(agent->vitals.run.began_ms, BEGINS_MS);
     bool lacks_signer = last_words_get(agent)->cause == ERROR_SIGNER_AWAY;
     return (struct node_trouble){is_in_doubt && *last_exit && !lacks_signer ? last_exit : NULL,
                                  true};
@@ -300,7 +299,7 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
     enum ready_state state = at_height_get_readiness(agent, &readiness);
     /* While a fixed version is installed, the failure can still be that of the version before
      * it. */
-    bool has_node_failed = *failure && is_recent(agent->alarm.exits.latest_ms, STEP_PAUSE_MS);
+    bool has_node_failed = *failure && is_recent(agent->vitals.exits.times_ms[0], STEP_PAUSE_MS);
     bool is_installed =
         at_height_is_on_trial(agent) && (!life_owes_install(&agent->owner.life) || has_node_failed);
     bool has_step_failed = *failure && at_height->machine.pause_ms > 0 &&
@@ -331,13 +330,13 @@ static bool gather_at_height(const struct agent *agent, const struct upgrade_rep
 {
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     const struct situation_watch *watch = &agent->upgrade->situation;
-    uint64_t best = guard_chain_height(agent), own = agent->guard.progress.height;
+    uint64_t best = vitals_find_head(&agent->vitals), own = vitals_get_height(&agent->vitals);
     bool is_left_at_height =
         (!at_height->manages && own <= report->height && at_height->facts.head > report->height) ||
         at_height_is_stopped_before(agent);
     bool follows = at_height_is_on_trial(agent) && !at_height_has_failed(at_height) &&
-                   own > at_height_find_last_old_block(agent) && guard_is_node_rising(agent) &&
-                   !at_height_is_switching(agent);
+                   own > at_height_find_last_old_block(agent) &&
+                   vitals_is_node_rising(&agent->vitals) && !at_height_is_switching(agent);
     if (follows || (!report->has_halted && !is_node_held_at_height(agent) && !is_left_at_height))
         return false;
     if (best > at_height_find_last_old_block(agent) && best > own)
@@ -372,11 +371,12 @@ static uint64_t find_height_of_nodes(const struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    const struct height_report *peers = &agent->guard.progress.peers;
+    const struct height_report *peers = &agent->vitals.course.reports[VITALS_PEERS];
     if (!halt_get_attempt(halt).new_id)
-        return guard_chain_height(agent);
-    bool are_peers_new = halt->core.memory.answered && guard_is_report_rising(agent, peers) &&
-                         peers->since_ms > agent->guard.progress.height_ms;
+        return vitals_find_head(&agent->vitals);
+    bool are_peers_new = halt->core.memory.answered &&
+                         vitals_is_report_rising(&agent->vitals, VITALS_PEERS) &&
+                         peers->since_ms > agent->vitals.run.height_ms;
     uint64_t best = are_peers_new ? peers->height - 1 : 0;
     for (uint32_t i = 1; i < all->count; i++) {
         const struct reply_status *status = &all->witnesses[i].status;
@@ -500,20 +500,19 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 static struct node_trouble explain_attempt_failure(const struct agent *agent,
                                                    const struct halt_summary *summary)
 {
-    const struct agent_alarm *alarm = &agent->alarm;
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool is_past =
-        !is_recent(alarm->exits.latest_ms, BEGINS_MS) &&
-        (progress->answers ? !is_recent(progress->height_ms, BEGINS_MS) : alarm->is_migrating);
-    bool is_of_steps = !is_recent(alarm->exits.latest_ms, STEP_PAUSE_MS) && is_node_up(agent);
+    bool is_past = !is_recent(agent->vitals.exits.times_ms[0], BEGINS_MS) &&
+                   (agent->vitals.run.answers ? !is_recent(agent->vitals.run.height_ms, BEGINS_MS)
+                                              : guard_is_node_migrating(agent));
+    bool is_of_steps =
+        !is_recent(agent->vitals.exits.times_ms[0], STEP_PAUSE_MS) && is_node_up(agent);
     if (summary->ladder->memory.ends >= EXITS_MIN && !is_past && !is_of_steps)
         return (struct node_trouble){*summary->failure ? agent->node.failure : "it keeps exiting",
                                      true};
-    bool hangs = !progress->answers && !alarm->might_migrate_unseen &&
-                 is_recent(alarm->node_started_ms, INT64_MAX) &&
-                 !is_recent(alarm->node_started_ms, STEP_PAUSE_MS) &&
-                 !is_recent(alarm->worked_ms, STEP_PAUSE_MS) &&
-                 !is_recent(progress->shown_ms, STEP_PAUSE_MS);
+    bool hangs = !agent->vitals.run.answers && !guard_might_migrate_unseen(agent) &&
+                 is_recent(agent->vitals.run.began_ms, INT64_MAX) &&
+                 !is_recent(agent->vitals.run.began_ms, STEP_PAUSE_MS) &&
+                 !is_recent(agent->vitals.run.busy_ms, STEP_PAUSE_MS) &&
+                 !is_recent(agent->vitals.run.answered_ms, STEP_PAUSE_MS);
     return (struct node_trouble){
         .sentence = hangs ? "it hangs, without an answer and without any work" : NULL};
 }
@@ -617,7 +616,7 @@ static bool has_halted_unmanaged(const struct agent *agent)
     const struct query_plan *plan = plan_find_open(agent);
     return plan && plan_get_method(plan) == METHOD_HALT &&
            upgrade_now(agent).ms >= chain_upgrade_time(plan).ms &&
-           (guard_is_node_stalled(agent) || agent_silent_ms(agent, HALTED_MS) > 0);
+           (vitals_is_node_stalled(&agent->vitals) || agent_silent_ms(agent, HALTED_MS) > 0);
 }
 
 static bool gather_by_subject(const struct agent *agent, const struct upgrade_report *report,

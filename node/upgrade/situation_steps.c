@@ -9,7 +9,6 @@
 #include "node/base/phrase.h"
 #include "node/chain/unexported.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
@@ -100,7 +99,7 @@ static void advise_skip(const struct wording *w, struct problem *problem)
                                   : "the node's arguments"));
     if (!at_height_is_on_trial(agent))
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot"), "then restart it"));
-    else if (agent->sight.applied >= w->report->height)
+    else if (vitals_get_application(&agent->vitals)->applied >= w->report->height)
         problem_advise(problem, advice_say("then %s", name_way_to_good_data(w)));
     else
         advise_way_back(w, problem);
@@ -137,7 +136,8 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
 {
     const struct shell_line bring = versions_advise(w->agent, w->report->name);
     bool is_return = wording_is_in_attempt(w) && w->report->ladder.attempt > 0;
-    bool has_outlived_error = w->agent->guard.progress.answers && w->agent->guard.cause.exits == 0;
+    bool has_outlived_error =
+        w->agent->vitals.run.answers && w->agent->vitals.exits.without_block == 0;
     if (w->diagnosis.situation == SITUATION_BEHIND &&
         (w->facts->of.is_frozen || has_outlived_error))
         problem_advise(problem, advice_offer(SHELL_LINE("stagger", "reboot"), "restart it"));
@@ -422,8 +422,8 @@ static bool is_node_left_stopped(const struct wording *w)
 {
     const struct agent *agent = w->agent;
     return w->facts->is_started && agent->upgrade->at_height.is_supervised && agent->runtime &&
-           agent->node.step == STEP_NONE && runtime_health(agent->runtime) == RUNTIME_DOWN &&
-           !runtime_has_exited(agent->runtime) && !guard_signs_elsewhere(agent) &&
+           agent->node.step == STEP_NONE && agent->vitals.process.state == VITALS_PROCESS_DOWN &&
+           !agent->vitals.process.has_exited && !guard_signs_elsewhere(agent) &&
            !wording_is_in_attempt(w) && w->diagnosis.situation != SITUATION_SKIPPED;
 }
 

@@ -5,7 +5,7 @@
 
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
@@ -66,9 +66,10 @@ static void ask_whether_applied(struct agent *agent)
     watch->endpoint = watch->endpoint % (all->count - 1) + 1;
     const struct chain_witness *other = &all->witnesses[watch->endpoint];
     bool is_past = (uint64_t)other->status.latest_height > plan->height;
-    if (!is_past && guard_chain_height(agent) > plan->height) /* the comparison is from before */
+    if (!is_past &&
+        vitals_find_head(&agent->vitals) > plan->height) /* the comparison is from before */
         (void)chain_compare(agent->chain, NULL, NULL);
-    if (!is_past && guard_chain_height(agent) <= plan->height)
+    if (!is_past && vitals_find_head(&agent->vitals) <= plan->height)
         return;
     watch->asked_ms = agent_clock(agent).ms;
     if (!is_past || strcmp(other->status.chain_id, agent->self.chain_id) != 0 || !other->answered ||
@@ -87,13 +88,13 @@ static bool shows_new_version(const struct agent *agent, const struct reply_abci
 {
     uint64_t height = agent->upgrade->at_height.plan.height;
     bool is_installed = at_height_is_on_trial(agent) && !life_owes_install(&agent->owner.life);
-    const char *own = sight_get_version(agent);
+    const char *own = vitals_get_version(&agent->vitals);
     if ((uint64_t)info->last_height < height || !*info->version)
         return false;
     if (is_installed && *own)
         return strcmp(info->version, own) == 0;
     return at_height_find_last_old_block(agent) == height &&
-           strcmp(info->version, agent->sight.version) != 0;
+           strcmp(info->version, vitals_get_application(&agent->vitals)->version) != 0;
 }
 
 static void on_version_told(void *owner, const struct rpc_answer *answer)
@@ -116,8 +117,8 @@ static void ask_for_versions(struct agent *agent)
     const struct chain_comparison *all = chain_comparison(agent->chain);
     int64_t now_ms = agent_clock(agent).ms;
     if (watch->upgraded.ticket != 0 || agent->upgrade->timed || all->count < 2 ||
-        agent->alarm.jail.limit_ms == 0 || now_ms - watch->upgraded.asked_ms < ASK_MS ||
-        now_ms - watch->upgraded.shown_ms < LASTS_MS || !guard_is_halt_proven(agent))
+        agent_misses_left(agent) == INT64_MAX || now_ms - watch->upgraded.asked_ms < ASK_MS ||
+        now_ms - watch->upgraded.shown_ms < LASTS_MS || !vitals_is_halt_proven(&agent->vitals))
         return;
     uint32_t endpoint = watch->upgraded.endpoint = watch->upgraded.endpoint % (all->count - 1) + 1;
     const struct chain_witness *other = &all->witnesses[endpoint];
@@ -140,13 +141,14 @@ static bool sees_blocking_votes(const struct agent *agent)
 
 static bool is_halt_at_height_proven(const struct agent *agent)
 {
-    const struct height_report *others = &agent->witnesses.others;
+    const struct height_report *others = &agent->vitals.course.reports[VITALS_STRANGERS];
     int64_t shown_ms = agent->upgrade->situation.upgraded.shown_ms;
     uint64_t last_old = at_height_find_last_old_block(agent);
-    if (!guard_is_halt_proven(agent))
+    if (!vitals_is_halt_proven(&agent->vitals))
         return false;
-    if (!witness_is_fresh(others)) /* then peers prove it, which tell no version */
-        return agent->guard.progress.height > last_old || sees_blocking_votes(agent);
+    if (!vitals_is_report_fresh(&agent->vitals,
+                                VITALS_STRANGERS)) /* then peers prove it, which tell no version */
+        return vitals_get_height(&agent->vitals) > last_old || sees_blocking_votes(agent);
     return others->height > last_old ||
            (shown_ms != 0 && agent_clock(agent).ms - shown_ms < LASTS_MS + ASK_MS * 2);
 }
@@ -168,7 +170,7 @@ bool situation_is_chain_halted(const struct agent *agent, enum halt_evidence evi
                                      : is_halt_at_height_proven(agent);
     return agent->follow.halted ||
            (agent->upgrade && at_height_is_stopped_before(agent) &&
-            guard_chain_height(agent) <= at_height_find_last_old_block(agent));
+            vitals_find_head(&agent->vitals) <= at_height_find_last_old_block(agent));
 }
 
 /* Each start begins well, so after a failure only a node that runs the version shows a cure. Before
@@ -270,7 +272,7 @@ static void track_progress(struct agent *agent, const struct upgrade_report *rep
  * half a minute without a block. */
 static int64_t measure_unread_ms(const struct agent *agent)
 {
-    int64_t running_ms = zclock_mono() - agent->alarm.node_started_ms;
+    int64_t running_ms = zclock_mono() - agent->vitals.run.began_ms;
     return running_ms < HALTED_MS ? running_ms : HALTED_MS;
 }
 
@@ -279,9 +281,9 @@ static int64_t measure_unread_ms(const struct agent *agent)
  * it has been ahead since either height last changed. Otherwise the node might be catching up. */
 static int64_t measure_unnoticed_ms(const struct agent *agent, enum halt_muteness muteness)
 {
-    int64_t shown_ms = agent->guard.progress.height_ms, raised_ms = agent->guard.signing.raised_ms;
+    int64_t shown_ms = agent->vitals.run.height_ms, raised_ms = agent->guard.signing.raised_ms;
     if (muteness == MUTE_SIGNING_STATE && situation_is_signing_state_ahead(agent) &&
-        witness_is_fresh(&agent->guard.progress.peers))
+        vitals_is_report_fresh(&agent->vitals, VITALS_PEERS))
         return zclock_mono() - (shown_ms > raised_ms ? shown_ms : raised_ms);
     return muteness == MUTE_SIGNER ? measure_unread_ms(agent) : 0;
 }
@@ -297,7 +299,7 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
     if (facts->of.is_return && agent->upgrade->halt.core.memory.state == LADDER_FAILED)
         watch->others_height = 0; /* the next attempt has heights of its own */
     if (facts->of.muteness == MUTE_NOT && now_ms - watch->mute_seen_ms < LOST_MS &&
-        zclock_mono() - agent->alarm.node_started_ms > now_ms - watch->mute_seen_ms)
+        zclock_mono() - agent->vitals.run.began_ms > now_ms - watch->mute_seen_ms)
         return; /* the same run of the node might only have lost an answer */
     if (facts->of.muteness != MUTE_NOT)
         watch->mute_seen_ms = now_ms;
@@ -310,7 +312,7 @@ static void track_others_and_vote(struct agent *agent, const struct situation_fa
 static void close_watch(struct agent *agent)
 {
     struct situation_watch *watch = &agent->upgrade->situation;
-    if (watch->opened_ms != 0 || guard_is_node_rising(agent))
+    if (watch->opened_ms != 0 || vitals_is_node_rising(&agent->vitals))
         plan_notes_put(&agent->upgrade->notes, SITUATION_NOTE, NULL, NULL);
     situation_close(agent);
 }

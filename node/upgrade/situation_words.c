@@ -9,7 +9,6 @@
 #include "node/chain/unexported.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/guard/witness.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/lacks.h"
@@ -26,7 +25,7 @@ static bool is_start_repeated(const struct wording *w)
 {
     bool has_ended = wording_is_in_attempt(w) && w->agent->upgrade->halt.core.memory.ends > 0;
     return w->diagnosis.situation == SITUATION_WORKING && w->facts->is_started &&
-           (has_ended || w->agent->guard.cause.exits > 0);
+           (has_ended || w->agent->vitals.exits.without_block > 0);
 }
 
 /* --- the code --- */
@@ -168,7 +167,7 @@ static void explain_unknown(const struct wording *w, struct problem *problem)
                 "still halted";
     else if (w->facts->is_counted)
         sight = "enough validators vote, but they have not agreed on a block";
-    else if (w->agent->guard.progress.answers)
+    else if (w->agent->vitals.run.answers)
         sight = "its node answers, and shows no votes";
     problem_explain(problem, "%s; %s", w->facts->step, sight);
 }
@@ -274,7 +273,7 @@ static void explain_cause(const struct wording *w, struct problem *problem)
         [SITUATION_DISAGREEMENT] = explain_dispute, [SITUATION_VERSION_FAILS] = explain_defect,
         [SITUATION_TOO_FEW] = explain_votes,        [SITUATION_UNKNOWN] = explain_unknown};
     enum situation situation = w->diagnosis.situation;
-    uint32_t exits = w->agent->guard.cause.exits;
+    uint32_t exits = w->agent->vitals.exits.without_block;
     if (explainers[situation]) {
         explainers[situation](w, problem);
     } else if (situation == SITUATION_SKIPPED) {

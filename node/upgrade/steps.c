@@ -40,7 +40,6 @@ bool upgrade_note_step(struct agent *agent)
 {
     if (is_for_attempt(agent))
         return halt_steps_note(&agent->upgrade->halt, agent->owner.doing.step);
-    sight_forget(agent); /* that was the old program */
     return true;
 }
 
@@ -62,7 +61,6 @@ void upgrade_note_restart_stop(struct agent *agent)
 
 void upgrade_note_restart(struct agent *agent)
 {
-    sight_forget(agent);
     at_height_note_start(agent);
     if (!agent->instance.suspended)
         reopen_restore_state(&agent->upgrade->halt);

@@ -4,6 +4,7 @@
 #include "node/guard/guard.h"
 #include "node/home/databases.h"
 #include "node/upgrade/internal.h"
+#include "node/vitals/writer.h"
 
 #define EXIT_COUNTS_MS 10000 /* a node that was restarted after an exit might exit again */
 
@@ -12,10 +13,11 @@
  * has not answered since its start. */
 static bool has_unseen_node_exited(const struct agent *agent)
 {
-    const struct supervised_node *node = &agent->upgrade->at_height.supervised;
-    bool might_be_starting = !node->has_answered && (runtime_health(agent->runtime) == RUNTIME_UP ||
-                                                     zclock_mono() - node->started_ms < OPENING_MS);
-    return agent->sight.is_silent && !might_be_starting &&
+    const struct vitals *vitals = &agent->vitals;
+    bool might_be_starting =
+        vitals->run.answered_ms == 0 && (vitals->process.state == VITALS_PROCESS_UP ||
+                                         vitals_measure_watched_run_ms(vitals) < OPENING_MS);
+    return vitals->run.is_application_silent && !might_be_starting &&
            !databases_are_locked(agent->upgrade->program.tree.home);
 }
 
@@ -23,29 +25,25 @@ static bool has_unseen_node_exited(const struct agent *agent)
  * since. */
 static bool has_seen_node_exited(const struct agent *agent)
 {
-    int64_t exited_ms = agent->upgrade->at_height.supervised.exited_ms;
-    if (runtime_has_exited(agent->runtime))
+    const struct vitals *vitals = &agent->vitals;
+    bool is_own_start = vitals->run.origin == VITALS_BY_AGENT && !vitals->run.is_exit_counted;
+    int64_t exited_ms =
+        vitals->exits.without_answer > 0 && !is_own_start ? vitals->exits.times_ms[0] : 0;
+    if (agent->vitals.process.has_exited)
         return true;
-    if (exited_ms == 0 || runtime_health(agent->runtime) == RUNTIME_DOWN)
+    if (exited_ms == 0 || agent->vitals.process.state == VITALS_PROCESS_DOWN)
         return false;
     return zclock_mono() - exited_ms < EXIT_COUNTS_MS || !runtime_sees_node(agent->runtime);
 }
 
-enum height_node supervised_classify_node(struct agent *agent, bool answers)
+enum height_node supervised_classify_node(const struct agent *agent)
 {
-    struct supervised_node *node = &agent->upgrade->at_height.supervised;
+    const struct vitals *vitals = &agent->vitals;
     bool is_unseen = runtime_traits(agent->runtime)->runs_commands;
-    bool is_down = runtime_health(agent->runtime) == RUNTIME_DOWN;
-    bool has_new_exit = runtime_falls(agent->runtime) > node->falls;
-    node->falls = runtime_falls(agent->runtime);
-    if (has_new_exit) {
-        node->exited_ms = zclock_mono();
-        sight_forget(agent);
-    } else if (answers && !agent->sight.is_silent && (is_unseen || !is_down)) {
-        node->has_answered = true;
-        node->exited_ms = 0;
+    bool is_down = vitals->process.state == VITALS_PROCESS_DOWN;
+    if (vitals_has_fresh_heights(vitals) && !vitals->run.is_application_silent &&
+        (is_unseen || !is_down))
         return HEIGHT_NODE_ANSWERS;
-    }
     if (is_down && agent_turn_cannot_start(agent))
         return HEIGHT_NODE_ENDS;
     bool has_exited = is_unseen ? has_unseen_node_exited(agent) : has_seen_node_exited(agent);
@@ -70,11 +68,12 @@ void supervised_add_facts(struct agent *agent)
     struct height_facts *facts = &agent->upgrade->at_height.facts;
     bool has_exited =
         runtime_traits(agent->runtime)->runs_commands
-            ? guard_is_signer_away(agent) /* only the log shows that it was not stopped */
-            : runtime_health(agent->runtime) == RUNTIME_DOWN && runtime_has_exited(agent->runtime);
+            ? vitals_is_signer_away(&agent->vitals) /* only the log shows that it was not stopped */
+            : agent->vitals.process.state == VITALS_PROCESS_DOWN &&
+                  agent->vitals.process.has_exited;
     /* The end of a maintenance starts no node that an upgrade has. */
     bool is_left_down = agent->guard.signing.was_stopped && !agent_is_in_maintenance(agent) &&
-                        runtime_health(agent->runtime) == RUNTIME_DOWN;
+                        agent->vitals.process.state == VITALS_PROCESS_DOWN;
     facts->needs_start =
         life_awaits_upgrade(life) &&
         (!life->has_started || is_left_down || (facts->node == HEIGHT_NODE_ENDS && has_exited));

@@ -6,9 +6,9 @@
 #include <strings.h>
 
 #include "node/base/name_text.h"
+#include "node/guard/guard.h"
 #include "node/home/upgrade_info.h"
 #include "node/home/places.h"
-#include "node/state/sight.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
@@ -56,7 +56,7 @@ static const char *skip_letter_v(const char *name)
 static bool runs_version_of(const struct agent *agent, const char *name, int64_t height)
 {
     const char *installed = agent->runtime ? runtime_installed(agent->runtime) : "";
-    const char *reported = sight_get_version(agent);
+    const char *reported = vitals_get_version(&agent->vitals);
     if (!*name || height <= (int64_t)view_head(agent_view(agent)).n ||
         strcasecmp(name, agent->owner.life.upgrade.name) == 0)
         return false;
@@ -224,9 +224,9 @@ static bool has_upgrade_failed(const struct agent *agent, bool is_forced)
 {
     if (at_height_get_failing_name(agent))
         return true;
-    bool might_migrate = agent->alarm.is_migrating || agent->alarm.might_migrate_unseen;
-    return life_awaits_upgrade(&agent->owner.life) && !agent->guard.progress.answers &&
-           zclock_mono() - agent->upgrade->at_height.supervised.started_ms >= OPENING_MS &&
+    bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
+    return life_awaits_upgrade(&agent->owner.life) && !agent->vitals.run.answers &&
+           vitals_measure_watched_run_ms(&agent->vitals) >= OPENING_MS &&
            (is_forced || !might_migrate);
 }
 
@@ -240,7 +240,7 @@ bool target_is_awaited(const struct agent *agent)
     const struct upgrade_at_height *at_height = &agent->upgrade->at_height;
     bool is_starting = at_height_is_switching(agent) && agent->node.step == STEP_START;
     if (!at_height->is_supervised || agent->upgrade->program.kind == VERSIONS_IN_TREE ||
-        !*at_height->plan.name || agent_is_in_maintenance(agent) || agent->alarm.is_migrating)
+        !*at_height->plan.name || agent_is_in_maintenance(agent) || guard_is_node_migrating(agent))
         return false;
     return is_starting || has_upgrade_failed(agent, false) ||
            height_find_due_plan(&at_height->facts).height > 0;
@@ -270,8 +270,7 @@ static uint64_t find_halt_for(const struct agent *agent, const char *target,
         (runtime_traits(agent->runtime)->is_parent && !agent->upgrade->at_height.manages) ||
         !cosmovisor_find(tree, agent->settings, NULL))
         return 0;
-    uint64_t signed_to = place_signed_height(tree->home),
-             shown = agent_get_own_node(agent)->latest.n;
+    uint64_t signed_to = place_signed_height(tree->home), shown = vitals_get_height(&agent->vitals);
     return signed_to > shown ? signed_to : shown;
 }
 

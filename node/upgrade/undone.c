@@ -8,11 +8,11 @@
 
 void undone_forget_upgrade(struct agent *agent)
 {
-    const struct feed_own *own = agent_get_own_node(agent);
     const struct height_plan plan = agent->owner.life.upgrade;
     struct trial_record *record = &agent->guard.trial.record;
     struct fault ignored;
-    if (!own->answers || own->latest.n >= plan.height || life_is_changing(&agent->owner.life))
+    if (!agent->vitals.run.answers || vitals_get_height(&agent->vitals) >= plan.height ||
+        life_is_changing(&agent->owner.life))
         return;
     agent_say(agent, LEVEL_UNUSUAL,
               "the chain has begun again before upgrade %s, which is forgotten",

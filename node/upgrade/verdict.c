@@ -9,6 +9,7 @@
 #include "node/base/field.h"
 #include "node/base/json_value.h"
 #include "node/upgrade/internal.h"
+#include "node/vitals/writer.h"
 #include "proto/base/utc.h"
 #include "node/home/halt_settings.h"
 
@@ -38,7 +39,8 @@ static const char *get_running_version(const struct agent *agent)
  * digest, it uses what the node reports. */
 static const char *get_display_version(const struct agent *agent)
 {
-    const char *now = get_running_version(agent), *told = agent->sight.version;
+    const char *now = get_running_version(agent),
+               *told = vitals_get_application(&agent->vitals)->version;
     bool says = *now && strcmp(now, "genesis") != 0 && strncmp(now, "sha256:", 7) != 0;
     return says || !*told ? now : told;
 }
@@ -141,10 +143,10 @@ static bool is_switch_in_doubt(const struct agent *agent)
  * plan. */
 static bool is_reported_version_recent(const struct agent *agent)
 {
-    const struct node_sight *node = &agent->sight;
-    return *node->version ? sight_is_fresh(agent) &&
+    const struct vitals_application *node = vitals_get_application(&agent->vitals);
+    return *node->version ? vitals_has_fresh_heights(&agent->vitals) &&
                                 (int64_t)node->applied >= chain_facts(agent->chain)->plan_at.height
-                          : node->is_version_current;
+                          : agent->vitals.run.has_told_version;
 }
 
 /* Returns whether the version from before the switch has executed it, and is known not to be the
@@ -152,7 +154,8 @@ static bool is_reported_version_recent(const struct agent *agent)
 static bool was_switch_passed_over(const struct agent *agent)
 {
     const struct query_plan *plan = &chain_facts(agent->chain)->current;
-    enum history_match match = history_match_version(plan, agent->sight.version);
+    enum history_match match =
+        history_match_version(plan, vitals_get_application(&agent->vitals)->version);
     struct height_plan since;
     return is_switch_in_doubt(agent) && match != HISTORY_SAME_VERSION &&
            strcmp(get_display_version(agent), agent->upgrade->open.from) == 0 &&
@@ -231,15 +234,14 @@ static void follow_previous_version(struct agent *agent)
 {
     struct pending_verdict *open = &agent->upgrade->open;
     const struct query_plan *plan = &chain_facts(agent->chain)->next;
-    const struct node_sight *node = &agent->sight;
     const char *version = get_display_version(agent);
     bool is_ahead = plan->height > 0 ? node_height_estimate_head(agent) + 1 < (uint64_t)plan->height
                                      : upgrade_now(agent).ms < chain_upgrade_time(plan).ms;
     bool is_requested = plan_get_method(plan) == METHOD_ROLLING && next_binary_find_request(agent);
     if (!is_ahead || is_requested || agent->node.step != STEP_NONE)
         return;
-    if (node->answered_ms <= agent->queries.node_started_ms) {
-        sight_request(agent);
+    if (agent->vitals.run.paired_ms == 0) {
+        writer_ask_heights(agent);
     } else if (*version && strcmp(version, open->from) != 0 &&
                strcasecmp(version, plan->name) != 0) {
         snprintf(open->from, sizeof open->from, "%s", version);
@@ -265,7 +267,7 @@ void verdict_follow_plans(struct agent *agent)
     if (open->late && !facts->next.present && lacks_current_version(agent))
         return;
     if (is_switch_in_doubt(agent) && !is_reported_version_recent(agent)) {
-        sight_request(agent);
+        writer_ask_heights(agent);
         return;
     }
     if (*open->name)

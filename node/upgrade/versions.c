@@ -81,9 +81,10 @@ int64_t versions_read_asked_ns(const struct agent *agent)
 static bool is_upgrade_repeated(struct agent *agent, bool says_needed)
 {
     struct life *life = &agent->owner.life;
-    const struct feed_own *own = agent_get_own_node(agent);
     int64_t past_ns = life->past_ns;
-    const struct era_sight sight = {.is_past = own->answers && own->latest.n > life->upgrade.height,
+    const struct era_sight sight = {.is_past =
+                                        agent->vitals.run.answers &&
+                                        vitals_get_height(&agent->vitals) > life->upgrade.height,
                                     .says_needed = says_needed,
                                     .written_ns = versions_read_asked_ns(agent)};
     bool is_repeated = life->stage != LIFE_FINAL && era_is_upgrade_repeated(&life->past_ns, &sight);
@@ -380,7 +381,7 @@ struct shell_line versions_advise_earlier(const struct agent *agent, const char 
 /* Returns the error with which the node hangs or has exited, or "". */
 static const char *find_nodes_error(const struct agent *agent)
 {
-    const struct failure_line *line = &agent->guard.cause.line;
+    const struct failure_line *line = &vitals_get_failure(&agent->vitals)->line;
     return line->cause == ERROR_TOO_EARLY ? line->text : last_words_get(agent)->quote;
 }
 

@@ -1,5 +1,5 @@
-"""Finds code that works on the node without its owner or without the gate of the stops, and broken
-variants inside the core.
+"""Finds code that works on the node without its owner or without the gate of the stops, code that
+has its own picture of the node, and broken variants inside the core.
 
 usage: python3 -m tests.lint.architecture ROOT
 """
@@ -41,6 +41,31 @@ RULES = (
         "only node/command/setup_takeover.c runs the steps of `setup`",
     ),
     Rule(
+        r"node/(?:agent/(?!owner\.c$|runtime\.c$)|guard/(?!key)|alarm/|group/|state/|status/|upgrade/)",
+        r"\b(?:feed_own|runtime_health|runtime_falls)\(|\bwitnesses\[0\]",
+        "the vitals say what the node is (coord/VITALS.md)",
+    ),
+    Rule(
+        r"node/",
+        r"\bnode_started_ms\b|\bnode\.gone_ms\b",
+        "the vitals' run says when the node has started and ended (coord/VITALS.md)",
+    ),
+    Rule(
+        r"node/(?!vitals/)",
+        r"\bvitals_step\(|(?<!const )\bstruct vitals \*|(?:\.|->)vitals\.[\w.\[\]]+ ?(?:[-+|&]?=(?!=)|\+\+|--)",
+        "only node/vitals/ writes the vitals (coord/VITALS.md)",
+    ),
+    Rule(
+        r"node/(?:alarm|group|guard|state|upgrade|vitals)/",
+        r"->(?:alarm|concerns)\b|\bconcerns_\w+\(",
+        "nothing that decides reads what node/status/ writes (coord/VITALS.md)",
+    ),
+    Rule(
+        r"node/status/(?!concern_(?:keep|memory)\.[ch]$)",
+        r"->concerns\b|\bconcerns_find_(?:remembered|listed_outage)\(",
+        "no check reads the concerns of an earlier list (node/status/concern_keep.h)",
+    ),
+    Rule(
         r"coord/",
         r"\b(?:MUTATED|BROKEN)\(|MUTATION",
         "a broken variant belongs in tests/mutations/variants.txt, not in the core",
@@ -59,6 +84,13 @@ GATES = {
 }
 
 
+# Each of these has had a picture of its own, which the vitals replace.
+REPLACED = re.compile(
+    r"node/(?:state/sight|guard/(?:health|progress|silence|unseen|absence|execution)"
+    r"|status/(?:symptoms|alarm_evidence|concern_standing))\.[ch]"
+)
+
+
 def find_missing_gates(text_of: Callable[[str], str]) -> Iterator[str]:
     for path, calls in GATES.items():
         text = csource.without_comments(text_of(path))
@@ -67,6 +99,8 @@ def find_missing_gates(text_of: Callable[[str], str]) -> Iterator[str]:
 
 
 def find_violations(paths: list[str], text_of: Callable[[str], str]) -> Iterator[str]:
+    for path in filter(REPLACED.fullmatch, paths):
+        yield f"{path}:1: the vitals say what the node is (coord/VITALS.md)"
     for rule in RULES:
         for path in (path for path in paths if re.match(rule.files, path)):
             for number, line in enumerate(csource.without_comments(text_of(path)).split("\n"), 1):

@@ -194,6 +194,20 @@ class Architecture(unittest.TestCase):
         found = architecture.find_missing_gates(lambda path: "/* stop_decide() */")
         self.assertEqual({line.split(":")[0] for line in found}, set(architecture.GATES))
 
+    def test_only_the_vitals_picture_the_node(self):
+        text = (
+            "feed_own(agent->feed);\nall->witnesses[0];\nagent->node_started_ms;\n"
+            "agent->vitals.run.answers = true;\nagent->alarm.answer;\nagent->vitals.run.number == 1;\n"
+        )
+        tree = {"node/upgrade/a.c": text, "node/guard/health.c": ""}
+        places = [f"node/upgrade/a.c:{line}" for line in range(1, 6)]
+        self.assertEqual(self.find_places(tree), ["node/guard/health.c:1", *places])
+
+    def test_no_check_reads_the_earlier_concerns(self):
+        files = ("node/status/concern_node.c", "node/status/concern_keep.c")
+        tree = dict.fromkeys(files, "agent->concerns->count;\n")
+        self.assertEqual(self.find_places(tree), ["node/status/concern_node.c:1"])
+
     def test_the_core_has_no_broken_variant(self):
         tree = dict.fromkeys(("coord/draw.c", "tests/mutations/a.c"), "if (BROKEN(FLOOR))\n")
         self.assertEqual(self.find_places(tree), ["coord/draw.c:1"])

@@ -20,6 +20,12 @@ stagger_fast_executable(owner_search owner_search.c stagger_coord)
 add_dependencies(first owner_search)
 stagger_command(test_owner_search unit 120 owner_search)
 
+stagger_fast_executable(vitals_search "vitals_search.c;../coord/vitals_world.c" stagger_coord)
+add_dependencies(first vitals_search)
+math(EXPR vitals_depth "${depth} + 1")
+stagger_command(test_vitals_search unit 120 vitals_search ${vitals_depth})
+stagger_command(test_vitals_search_all sweep 3600 vitals_search 6)
+
 stagger_fast_executable(life_search "life_search.c;life_host.c;life_detours.c;life_placing.c"
     stagger_coord)
 add_dependencies(first life_search)

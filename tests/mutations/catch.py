@@ -1,6 +1,6 @@
 """Checks that each broken variant of variants.txt is caught by the tests that it names.
 
-python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner and life
+python3 -m tests.mutations.catch simulator build/dev/tests/broken_simulator          the same for search, worlds, open, host, group, owner, life and vitals
 python3 -m tests.mutations.catch units build/dev/tests/broken_unit_                  every variant of turns, by the unit tests that begin so
 python3 -m tests.mutations.catch agent build/dev/tests/broken_agent_                 the same for the unit tests of the agent
 python3 -m tests.mutations.catch worlds build/dev/tests/broken_worlds HALF_IS_ENOUGH     one of them, with how to repeat it
@@ -167,6 +167,7 @@ CATCHERS = {
     "group": deepen_host_model,
     "owner": run_host_model,
     "life": run_host_model,
+    "vitals": run_host_model,
     "chaos": run_chaos,
     "units": units,
     "agent": units,
@@ -175,8 +176,8 @@ CATCHERS = {
 
 def is_of_turns(variant: variants.Variant) -> bool:
     """Returns whether the variant breaks the rules of turns, that is, names none of the catchers
-    worlds, host, group, owner, life, chaos and agent."""
-    others = {"worlds", "host", "group", "owner", "life", "chaos", "agent"}
+    worlds, host, group, owner, life, vitals, chaos and agent."""
+    others = {"worlds", "host", "group", "owner", "life", "vitals", "chaos", "agent"}
     return variant.number > 0 and not others & {line.split()[0] for line in variant.catchers}
 
 

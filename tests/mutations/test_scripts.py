@@ -13,6 +13,7 @@ SCRIPTS = {
     "test_broken_group": "tests.mutations.catch group {build}/tests/broken_group",
     "test_broken_owner": "tests.mutations.catch owner {build}/tests/broken_owner",
     "test_broken_life": "tests.mutations.catch life {build}/tests/broken_life",
+    "test_broken_vitals": "tests.mutations.catch vitals {build}/tests/broken_vitals",
     "test_broken_units": "tests.mutations.catch units {build}/tests/broken_unit_",
     "test_broken_agent": "tests.mutations.catch agent {build}/tests/broken_agent_",
     "chaos_broken": "tests.mutations.catch chaos {build}/tests/broken_stagger",

@@ -95,7 +95,7 @@ endif()
 # --- the control socket, and the agent's desk behind it ---
 
 foreach(name IN ITEMS test_agent_jail test_agent_open test_agent_operator test_agent_status test_group_gate test_guard_trial test_loaded_program test_needed_upgrade test_status_consistency)
-    stagger_test(${name} SOURCES ${name}.c desk_world.c control_probe.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(${name} SOURCES ${name}.c desk_world.c told_node.c control_probe.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
 endforeach()
 stagger_test(test_requests_file SOURCES test_requests_file.c LIBS stagger_node)
 stagger_test(test_events SOURCES test_events.c LIBS stagger_node)
@@ -111,7 +111,7 @@ stagger_test(test_launch_settings SOURCES test_launch_settings.c LIBS stagger_no
 stagger_test(test_mempool SOURCES test_mempool.c LIBS stagger_node)
 stagger_test(test_signer_check SOURCES test_signer_check.c LIBS stagger_node)
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # gossip is replaced by wrapping its reader
-    stagger_test(test_upgrade_store SOURCES test_upgrade_store.c journal_sim.c LIBS stagger_node)
+    stagger_test(test_upgrade_store SOURCES test_upgrade_store.c told_node.c journal_sim.c LIBS stagger_node)
     target_link_options(test_upgrade_store PRIVATE "-Wl,--wrap=readiness_read_statement")
 endif()
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrapping it
@@ -125,39 +125,39 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
     target_link_options(test_node_progress PRIVATE -Wl,--wrap=zclock_mono)
     stagger_test(test_stall SOURCES test_stall.c LIBS stagger_node)
     target_link_options(test_stall PRIVATE "-Wl,--wrap=zclock_mono,--wrap=zclock_time")
-    stagger_test(test_agent_store SOURCES test_agent_store.c idle_guard.c journal_sim.c ../coord/member_world.c
+    stagger_test(test_agent_store SOURCES test_agent_store.c idle_guard.c told_node.c journal_sim.c ../coord/member_world.c
         ../coord/member_chain.c LIBS stagger_node)
-    foreach(name IN ITEMS zclock_mono coord_step feed_head feed_view feed_pace feed_look feed_own feed_validator)
+    foreach(name IN ITEMS zclock_mono coord_step rpc_call feed_head feed_view feed_pace feed_look feed_own feed_validator)
         target_link_options(test_agent_store PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     # Its stand-ins win over the library's functions, even if their file is linked for another one.
     target_link_options(test_agent_store PRIVATE -Wl,--allow-multiple-definition)
     stagger_test(test_boot_bar SOURCES test_boot_bar.c LIBS stagger_node)
-    foreach(name IN ITEMS guard_has_previous_version guard_is_node_seen_running guard_judge_chain guard_signs_elsewhere
+    foreach(name IN ITEMS guard_has_previous_version guard_is_node_seen_running vitals_judge_chain guard_signs_elsewhere
             keeper_forget keeper_get_facts keeper_look keeper_set_policy runtime_get_bar_file runtime_is_starting
             runtime_waits_at_gate zclock_mono)
         target_link_options(test_boot_bar PRIVATE "-Wl,--wrap=${name}")
     endforeach()
-    stagger_test(test_agreed_agent SOURCES test_agreed_agent.c LIBS stagger_node)
+    stagger_test(test_agreed_agent SOURCES test_agreed_agent.c told_node.c LIBS stagger_node)
     foreach(name IN ITEMS keeper_get_facts node_height_estimate_head rpc_call runtime_can_switch runtime_check_keeps_data runtime_falls runtime_has_exited
             runtime_health runtime_installed runtime_pid runtime_sees_node runtime_traits runtime_version zclock_mono)
         target_link_options(test_agreed_agent PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     # An agent in a world of its own: what is not made there is the product's.
-    stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c
+    stagger_test(test_incidents SOURCES test_incidents.c incidents_validator.c incidents_network.c incidents_upgrade.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c
         LIBS stagger_node)
     target_link_options(test_incidents PRIVATE "-Wl,--wrap=runtime_pid")
-    stagger_test(test_alarm_facts SOURCES test_alarm_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_alarm_facts SOURCES test_alarm_facts.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_alarm_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=runtime_step,--wrap=node_progress_is_active")
-    stagger_test(test_planned SOURCES test_planned.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_planned SOURCES test_planned.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_planned PRIVATE "-Wl,--wrap=runtime_pid")
-    stagger_test(test_outage_alerts SOURCES test_outage_alerts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_outage_alerts SOURCES test_outage_alerts.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_outage_alerts PRIVATE "-Wl,--wrap=runtime_pid")
-    stagger_test(test_false_evidence SOURCES test_false_evidence.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_false_evidence SOURCES test_false_evidence.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_false_evidence PRIVATE "-Wl,--wrap=runtime_pid")
-    stagger_test(test_unknown_facts SOURCES test_unknown_facts.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_unknown_facts SOURCES test_unknown_facts.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_unknown_facts PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get")
-    stagger_test(test_situation SOURCES test_situation.c incident_world.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
+    stagger_test(test_situation SOURCES test_situation.c incident_world.c told_node.c incident_binary.c ../coord/member_world.c ../coord/member_chain.c LIBS stagger_node)
     target_link_options(test_situation PRIVATE "-Wl,--wrap=runtime_pid,--wrap=rollcall_get,--wrap=rollcall_awaits_own_prevote")
     foreach(name IN ITEMS backup_is_full sender_create sender_destroy sender_close_if_idle sender_start_delivery sender_wait_until_idle feed_head feed_own
             feed_validator feed_view gossip_count gossip_double gossip_entry gossip_find gossip_record gossip_stats journal_has_gap

@@ -42,12 +42,6 @@ void guard_forget_failure_cause(struct agent *a)
     (void)a;
 }
 
-bool guard_is_crashing(const struct agent *a)
-{
-    (void)a;
-    return false;
-}
-
 void guard_poll_signing_state(struct agent *a, bool at_once)
 {
     (void)a, (void)at_once;

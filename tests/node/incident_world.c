@@ -26,7 +26,8 @@
 #include "node/notify/sender.h"
 #include "node/notify/queue.h"
 #include "node/guard/guard.h"
-#include "node/guard/witness.h"
+#include "node/alarm/excuses.h"
+#include "node/vitals/witness.h"
 #include "node/upgrade/agreed_internal.h"
 
 #define TICK_MS 3000
@@ -360,26 +361,32 @@ static void produce_block(void)
         world_event(w, (struct coord_event){.kind = EVENT_BLOCK, .block = {w->height}});
     update_feed_validators();
     night.agent->follow.block_seen_ms = w->now.ms;
+    writer_refresh_facts(night.agent);
+    if (!night.are_signatures_unread)
+        writer_take_block(night.agent, w->view, true);
     agent_page_record_block(night.agent);
 }
 
-/* Updates what the fake feed knows about our node from the simulated one. */
-static void update_own_node(void)
+/* Lets the simulated node answer the agent, or refuse its connection. */
+static void ask_own_node(void)
 {
     const struct world_node *node = &night.chain.node;
-    struct feed_own *own = &night.own;
+    writer_follow_driver(night.agent);
     if (night.is_answer_awaited)
         return;
-    own->answers = node->up;
-    own->failure = node->up ? RPC_FAILURE_NONE : RPC_FAILURE_CLOSED;
-    snprintf(own->why, sizeof own->why, "%s", node->up ? "" : "connection refused");
-    if (!node->up)
+    night.own.answers = node->up;
+    if (!node->up) {
+        tell_silence(night.agent, VITALS_SILENCE_CLOSED);
         return;
-    own->ours = true;
-    own->catching_up = node->catching_up;
-    own->seen_ms = night.chain.now.ms;
+    }
     if (!node->stuck)
-        own->latest = height_at(night.chain.height - node->lag);
+        night.own.latest = height_at(night.chain.height - node->lag);
+    const struct view_pulse *pulse = view_pulse(night.chain.view, night.own.latest);
+    struct vitals_answer answer = {
+        .block = {.height = night.own.latest.n, .time = pulse ? pulse->time : (struct instant){}},
+        .is_catching_up = node->catching_up};
+    memcpy(answer.address, night.own.address, ADDRESS_SIZE);
+    tell_answer(night.agent, 0, answer);
 }
 
 /* Records which of the two configured nodes, ours and the other, answer at present. */
@@ -398,7 +405,7 @@ static void update_node_comparison(void)
             view_pulse(night.chain.view, view_head(night.chain.view))->time.ms;
     }
     if (night.reachable && night.chain_stopped)
-        witness_record_height(&night.agent->witnesses.others, night.chain.height);
+        witness_take_height(night.agent, VITALS_STRANGERS, night.chain.height);
 }
 
 /* Whatever a test lets happen, a command belongs to a step. */
@@ -419,19 +426,29 @@ static void run_agent_tick(void)
     agent->core = night.chain.core;
     planned_follow_turn(agent); /* before the step's effects are seen */
     alarm_save_file(agent);
-    update_own_node();
+    writer_refresh_facts(agent);
+    ask_own_node();
     update_node_comparison();
     agent->owner.life.stage = agent->core.memory.trial ? LIFE_ON_TRIAL : LIFE_PROVEN;
     upgrade_update_halted(agent);
-    guard_poll_progress(agent);
+    writer_poll(agent, coord_between_turns(agent->core.memory.state));
     if (agent->node.step == STEP_REINIT ||
         agent->upgrade->halt.core.memory.state == LADDER_BUILDING) /* these steps make progress */
         agent->node.percent = (int)(night.chain.now.ms / MINUTE_MS % 100);
     situation_watch_halt(agent);
-    status_track_node_downtime(agent);
+    agent->writer.questions.votes_mark = vitals_mark_question(&agent->vitals);
+    agent_report_votes(agent);
     agent_notifications_poll(agent);
     assert_causes_lack_commands();
     answer_messages();
+}
+
+void night_poll_alarm(void)
+{
+    writer_refresh_facts(night.agent);
+    guard_poll_migration(night.agent);
+    excuses_poll(night.agent);
+    alarm_poll(night.agent);
 }
 
 void night_advance(int64_t ms)
@@ -578,6 +595,7 @@ static void start_agent(void)
     snprintf(agent->self.moniker, sizeof agent->self.moniker, "%s", "v0");
     create_chain_client(agent);
     create_upgrade_state(agent);
+    writer_open(agent);
     agent_page_start(agent);
     agent->page->kept_ms = INT64_MAX; /* the day's history is never saved */
     agent_notifications_start(agent);

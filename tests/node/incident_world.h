@@ -18,6 +18,7 @@
 #include "node/notify/message.h"
 #include "node/upgrade/internal.h"
 #include "tests/coord/member_world.h"
+#include "tests/node/told_node.h"
 
 #define NIGHT_SENT_MAX 64
 
@@ -26,14 +27,15 @@ struct night_world {
     struct agent *agent;
 
     /* What a test changes. */
-    bool chain_stopped;        /* for all validators */
-    bool process_runs;         /* our node's process exists, even if it does not answer */
-    bool is_answer_awaited;    /* the request for our node's status has not ended yet */
-    bool cut_off;              /* no block reaches us, while the others continue */
-    uint32_t miss_every;       /* every so many blocks one lacks our signature; 0: none */
-    struct feed_own own;       /* follows chain.node; a test sets `conflict` */
-    struct chain_facts *facts; /* what the chain has reported */
-    bool reachable;            /* the other node in chain.others answers */
+    bool chain_stopped;         /* for all validators */
+    bool process_runs;          /* our node's process exists, even if it does not answer */
+    bool is_answer_awaited;     /* the request for our node's status has not ended yet */
+    bool are_signatures_unread; /* the vitals are not told of the blocks */
+    bool cut_off;               /* no block reaches us, while the others continue */
+    uint32_t miss_every;        /* every so many blocks one lacks our signature; 0: none */
+    struct feed_own own;        /* a test sets `conflict` and `address` */
+    struct chain_facts *facts;  /* what the chain has reported */
+    bool reachable;             /* the other node in chain.others answers */
     struct gossip_stats gossip;
     uint32_t other_charters;   /* how many members have a different charter */
     bool disk_full;            /* the disk with the agent's files */
@@ -67,6 +69,8 @@ void night_restart_agent(void);
 
 /* Advances the simulated time by `ms`, in ticks of 3 s. Blocks are produced and the agent runs. */
 void night_advance(int64_t ms);
+/* Lets the last alarm judge what the agent has seen. */
+void night_poll_alarm(void);
 
 /* Puts the agent's upgrade "v2", which halts the chain, into this state. Unless in_ms is 0, the
  * plan is due so long from now. */

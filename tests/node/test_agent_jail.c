@@ -17,6 +17,7 @@
 #include "node/status/status.h"
 #include "tests/node/desk_world.h"
 #include "node/state/permit.h"
+#include "tests/node/told_node.h"
 
 #define FIRST_DRAW 512
 
@@ -78,8 +79,8 @@ static struct concern find_concern(enum message_kind kind)
 {
     struct concerns *all = calloc(1, sizeof *all);
     struct concern found = {.level = MESSAGE_INFO};
-    alarm_take_block(desk_agent, agent_view(desk_agent), true);
-    desk_agent->alarm.pace_ms = agent_block_ms(desk_agent);
+    writer_refresh_facts(desk_agent);
+    writer_take_block(desk_agent, agent_view(desk_agent), true);
     concerns_check_validator(desk_agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         if (all->list[i].kind == kind)
@@ -401,9 +402,7 @@ static void a_jailed_validator_is_not_threatened_with_jail(void **state)
 static void a_refused_cancel_names_its_flag(void **state)
 {
     (void)state;
-    struct chain_comparison *nodes = (struct chain_comparison *)chain_comparison(desk_agent->chain);
-    nodes->count = 1;
-    nodes->witnesses[0].answered = true;
+    tell_height(desk_agent, desk_world.height);
     begin_trial();
     desk_expect_refusal("{\"command\":\"cancel\"}\n", COMMAND_REFUSED,
                         coord_reason_code(REASON_NOTHING), "`stagger cancel --restore`");

@@ -14,6 +14,7 @@
 #include "node/agent/internal.h"
 #include "tests/node/desk_world.h"
 #include "node/guard/guard.h"
+#include "tests/node/told_node.h"
 
 /* --- commands --- */
 
@@ -71,19 +72,15 @@ static void taken_and_withheld(void **state)
 static void halted_or_just_read(void **state)
 {
     (void)state;
-    struct coord_node node = {.known = true, .reachable = true};
     int64_t now_ms = zclock_mono(), long_ago_ms = now_ms - 60000;
     desk_blocks(6);
     desk_agent->turn.asked_ms = now_ms;
     desk_agent->follow.block_seen_ms = desk_agent->follow.ready_ms = long_ago_ms;
-    agent_judge_trial(desk_agent, &node);
-    assert_true(node.halted);
+    assert_true(agent_derive_node_state(desk_agent).halted);
     desk_agent->follow.ready_ms = now_ms;
-    agent_judge_trial(desk_agent, &node);
-    assert_false(node.halted);
+    assert_false(agent_derive_node_state(desk_agent).halted);
     desk_agent->follow.block_seen_ms = 0;
-    agent_judge_trial(desk_agent, &node);
-    assert_false(node.halted);
+    assert_false(agent_derive_node_state(desk_agent).halted);
 }
 
 static void by_force(void **state)
@@ -175,7 +172,7 @@ static void a_boot_does_not_end_the_maintenance_of_a_stopped_node(void **state)
     assert_string_equal(desk_agent->turn.until_boot, "");
     json_decref(answer);
 
-    desk_agent->guard.progress.answers = true; /* no one is working on a node that runs */
+    tell_height(desk_agent, 1); /* no one is working on a node that runs */
     json_decref(desk_ask(until_boot));
     assert_string_not_equal(desk_agent->turn.until_boot, "");
 }
@@ -191,15 +188,22 @@ static bool is_start_delayed(void)
     return facts.is_too_early;
 }
 
+static void let_node_take_block(int64_t ago_ms)
+{
+    for (int i = 0; i < 2; i++)
+        tell_answer(desk_agent, ago_ms,
+                    (struct vitals_answer){.block.height = vitals_get_height(&desk_agent->vitals) + 1});
+}
+
 /* One start asks several times, and without chain.others no block is seen in between. */
 static void assert_delay_runs_out_once(void)
 {
     assert_true(is_start_delayed());
     desk_agent->node.early_wait.since_ms -= 3600000;
-    desk_agent->guard.progress.rose_ms = desk_agent->node.early_wait.since_ms;
+    let_node_take_block(3600000);
     assert_false(is_start_delayed());
     assert_false(is_start_delayed());
-    desk_agent->guard.progress.rose_ms = zclock_mono();
+    let_node_take_block(0);
     assert_true(is_start_delayed());
     guard_close_signing(desk_agent);
 }

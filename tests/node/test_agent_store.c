@@ -26,6 +26,7 @@
 #include "tests/coord/member_world.h"
 #include "tests/node/journal_sim.h"
 #include "node/guard/guard.h"
+#include "tests/node/told_node.h"
 
 #define BLOCKS_MAX 150
 #define WRITES 34 /* a turn makes at least so many */
@@ -263,6 +264,15 @@ const struct feed_own *__wrap_feed_own(const struct feed *feed)
     return &own;
 }
 
+/* run_agent_tick() gives the node's answers. */
+uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
+                         rpc_done *done, void *owner);
+uint64_t __wrap_rpc_call(struct rpc *, const char *, json_t *params, uint32_t, rpc_done *, void *)
+{
+    json_decref(params);
+    return 0;
+}
+
 struct height __wrap_feed_head(const struct feed *feed);
 struct height __wrap_feed_head(const struct feed *feed)
 {
@@ -341,6 +351,12 @@ void __wrap_coord_step(struct coord *core, const struct coord_event *event,
  * world. */
 static void run_agent_tick(void)
 {
+    const struct vitals_facts facts = {.is_wanted = agent_node_is_meant_to_run(agent)};
+    tell_event(agent, (struct vitals_event){.kind = VITALS_FACTS, .facts = &facts});
+    if (world.node.up)
+        tell_height(agent, world.height);
+    else
+        tell_silence(agent, VITALS_SILENCE_CLOSED);
     in_agent_step = true;
     agent_sync_beat(agent);
     agent_runtime_block(agent);
@@ -618,7 +634,6 @@ static void no_turn_stands_still_without_a_reason(void **state)
             world_block(&world);
             world_wait(&world, 0);
             run_agent_tick();
-            status_track_node_downtime(agent);
             struct progress now = snapshot_progress();
             blocks = memcmp(&now, &before, sizeof now) == 0 ? blocks + 1 : 0;
             before = now;

@@ -15,6 +15,7 @@
 #include "node/guard/boot_bar.h"
 #include "node/upgrade/agreed_internal.h"
 #include "node/upgrade/internal.h"
+#include "tests/node/told_node.h"
 
 #define HEIGHT 500
 #define FOLDER "agreed-agent-XXXXXX"
@@ -31,6 +32,8 @@
 static struct {
     int64_t now_ms;
     enum runtime_health health;
+    bool is_catching_up;
+    struct instant block_time;
     bool has_exited;
     struct keeper_facts keeper;
     uint64_t head;
@@ -67,6 +70,13 @@ uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, ui
 }
 
 /* --- the fixture --- */
+
+static void show_process(enum runtime_health health, bool has_exited)
+{
+    world.health = health;
+    world.has_exited = has_exited;
+    writer_follow_driver(agent);
+}
 
 static void write_file(const char *path, const char *text)
 {
@@ -153,15 +163,21 @@ static void arm_node(void)
 static void poll_after(int64_t ms)
 {
     world.now_ms += ms;
+    writer_follow_driver(agent);
+    tell_time(agent);
     agreed_poll(agent, true);
 }
 
 /* Lets the node report this block, a second later. */
 static void answer_with(uint64_t block)
 {
-    struct node_sight *node = &agent->sight;
-    node->answered_ms = world.now_ms += 1000;
-    world.head = node->stored = node->applied = block;
+    world.now_ms += 1000;
+    world.head = block;
+    tell_event(agent, (struct vitals_event){.kind = VITALS_APPLICATION,
+                                            .application = {.version = "", .applied = block}});
+    tell_answer(agent, 0,
+                (struct vitals_answer){.block = {.height = block, .time = world.block_time},
+                                       .is_catching_up = world.is_catching_up});
 }
 
 /* Asks for the plan as `prepare` does, and expects this refusal; "" for none. */
@@ -195,8 +211,8 @@ static void a_container_that_has_crashed_unseen_is_restarted(void **state)
     (void)state;
     arm_node();
     snprintf(record->policy, sizeof record->policy, "always");
-    world.health = RUNTIME_DOWN;
-    world.has_exited = world.keeper.has_crashed = true;
+    world.keeper.has_crashed = true;
+    show_process(RUNTIME_DOWN, true);
     poll_after(1000);
     assert_false(agreed_needs_restart(agent)); /* its output might yet show a halt */
     world.keeper.has_crashed = false;
@@ -213,11 +229,11 @@ static void a_container_that_has_crashed_unseen_is_restarted(void **state)
 static void exit_with_halt_line(bool is_catching_up)
 {
     arm_node();
-    agent->sight.is_catching_up = is_catching_up;
+    world.is_catching_up = is_catching_up;
     answer_with(HEIGHT - 300);
     write_file("node.log", "INF halting node per configuration height=500 time=0\n");
     poll_after(500);
-    world.health = RUNTIME_DOWN;
+    show_process(RUNTIME_DOWN, world.has_exited);
     poll_after(1000);
 }
 
@@ -237,12 +253,11 @@ static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
     arm_node();
     answer_with(HEIGHT - 5);
     world.head = HEIGHT + 5;
-    world.health = RUNTIME_STARTING;
-    world.has_exited = true;
+    show_process(RUNTIME_STARTING, true);
     poll_after(100);
     assert_non_null(strstr(agent->upgrade->agreed->trouble.sentence, "log_level hides"));
     assert_true(record->has_exited);
-    world.health = RUNTIME_UP;
+    show_process(RUNTIME_UP, world.has_exited);
     answer_with(HEIGHT - 4);
     poll_after(100);
     assert_false(record->has_exited);
@@ -254,8 +269,7 @@ static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
     (void)state;
     write_file("home/config/config.toml", "log_level = \"error\"\n");
     arm_node();
-    world.health = RUNTIME_DOWN;
-    world.has_exited = true;
+    show_process(RUNTIME_DOWN, true);
     agent->node.step = STEP_START;
     agreed_add_start_facts(agent, &facts);
     assert_true(facts.is_at_halt_height);
@@ -270,7 +284,7 @@ static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
 static bool is_held_after_exit(int64_t written_after_s)
 {
     struct start_facts facts = {.is_at_halt_height = false};
-    const struct timeval written = {.tv_sec = agent->sight.stored_ms / 1000 + written_after_s};
+    const struct timeval written = {.tv_sec = world.block_time.ms / 1000 + written_after_s};
     assert_int_equal(utimes("home/data/blockstore.db", (struct timeval[2]){written, written}), 0);
     record->has_exited = false;
     agreed_add_start_facts(agent, &facts);
@@ -283,11 +297,10 @@ static void a_node_that_has_crashed_long_before_the_height_can_start(void **stat
     write_file("home/config/config.toml", "log_level = \"error\"\n");
     assert_int_equal(mkdir("home/data/blockstore.db", 0700), 0);
     arm_node();
+    world.block_time.ms = agent_now().ms - 3600000;
     answer_with(HEIGHT - 300);
-    agent->sight.stored_ms = agent_now().ms - 3600000;
     world.head = HEIGHT + 300;
-    world.health = RUNTIME_DOWN;
-    world.has_exited = true;
+    show_process(RUNTIME_DOWN, true);
     assert_false(is_held_after_exit(5));
     assert_true(is_held_after_exit(3000));
     assert_true(is_held_after_exit(-5)); /* its files do not show its writes */
@@ -304,13 +317,13 @@ static void a_line_from_before_an_answer_is_no_halt(void **state)
 {
     (void)state;
     arm_node();
-    agent->sight.is_catching_up = true;
+    world.is_catching_up = true;
     write_file("node.log", "INF halting node per configuration height=500 time=0\n");
     for (uint64_t block = 100; block < 102; block++) {
         answer_with(block);
         poll_after(0);
     }
-    world.health = RUNTIME_DOWN;
+    show_process(RUNTIME_DOWN, world.has_exited);
     poll_after(1000);
     assert_int_equal(record->stage, AGREED_PLANNED);
 }
@@ -318,7 +331,7 @@ static void a_line_from_before_an_answer_is_no_halt(void **state)
 static void a_halt_by_hand_is_taken_over(void **state)
 {
     (void)state;
-    world.health = RUNTIME_DOWN;
+    show_process(RUNTIME_DOWN, world.has_exited);
     write_file("home/data/priv_validator_state.json", "{\"height\":\"501\"}");
     expect_prepare(HEIGHT, "past");
     world.keeper.restarts = true;

@@ -14,7 +14,8 @@
 #include "node/agent/restart.h"
 #include "node/base/file.h"
 #include "node/base/json_value.h"
-#include "node/guard/witness.h"
+#include "node/guard/guard.h"
+#include "node/vitals/witness.h"
 #include "node/status/alarm.h"
 #include "tests/node/incidents.h"
 
@@ -49,8 +50,8 @@ static int begin_test(void **state)
     (void)state;
     node_pid = 0;
     night_begin();
-    alarm_take_block(night.agent, night.chain.view, true);
-    alarm_poll(night.agent);
+    writer_take_block(night.agent, night.chain.view, true);
+    night_poll_alarm();
     return 0;
 }
 
@@ -65,20 +66,20 @@ static int end_test(void **state)
 static void poll_after(int64_t ms)
 {
     night.chain.now.ms += ms;
-    alarm_poll(night.agent);
+    night_poll_alarm();
 }
 
 static void regular_blocks_disprove_a_longer_interval(void **state)
 {
     (void)state;
-    night.agent->guard.progress.idle_ms = 5 * MINUTE_MS;
+    night.agent->writer.empty_block_ms = 5 * MINUTE_MS;
     poll_after(2 * MINUTE_MS);
     assert_answer("overdue");
-    assert_true(night.agent->alarm.is_silent);
+    assert_true(vitals_is_node_silent(&night.agent->vitals));
 
     struct view *view = night.chain.view;
     night.chain.view = NULL;
-    night.agent->guard.progress.idle_ms = INT64_MAX;
+    night.agent->writer.empty_block_ms = INT64_MAX;
     poll_after(0);
     night.chain.view = view;
     assert_answer("overdue");
@@ -87,9 +88,9 @@ static void regular_blocks_disprove_a_longer_interval(void **state)
 static void empty_blocks_at_their_interval_disprove_nothing(void **state)
 {
     (void)state;
-    night.agent->guard.progress.idle_ms = WORLD_BLOCK_MS;
+    night.agent->writer.empty_block_ms = WORLD_BLOCK_MS;
     poll_after(WORLD_BLOCK_MS + 20000);
-    assert_false(night.agent->alarm.is_silent);
+    assert_false(vitals_is_node_silent(&night.agent->vitals));
 }
 
 static void a_maintenance_keeps_its_deadline_with_a_new_agent(void **state)
@@ -112,14 +113,13 @@ static void a_maintenance_keeps_its_deadline_with_a_new_agent(void **state)
     night.agent->core.memory.state = COORD_OFFLINE;
     poll_after(0);
     assert_answer("overdue"); /* a new turn repairs this node, and is left to finish */
-    assert_int_equal(night.agent->alarm.answer_for_restart, ALARM_TURN);
+    assert_int_equal(night.agent->excuses.answer, ALARM_TURN);
 }
 
 static void show_sentry_in_state_sync(void)
 {
     night.agent->self.known = false;
-    night.agent->alarm.sight =
-        (struct alarm_sight){.ticket = 1, .answers = true, .status.catching_up = true};
+    tell_answer(night.agent, 0, (struct vitals_answer){.is_catching_up = true});
 }
 
 static void a_state_sync_keeps_its_deadline_until_a_block(void **state)
@@ -128,7 +128,7 @@ static void a_state_sync_keeps_its_deadline_until_a_block(void **state)
     show_sentry_in_state_sync();
     poll_after(0);
     assert_answer("state-sync");
-    night.agent->alarm.sight.answers = false;
+    tell_silence(night.agent, VITALS_SILENCE_CLOSED);
     poll_after(ALARM_STATE_SYNC_MS / 2);
     assert_answer("overdue");
     night_restart_agent();
@@ -138,7 +138,9 @@ static void a_state_sync_keeps_its_deadline_until_a_block(void **state)
     poll_after(ALARM_STATE_SYNC_MS / 2);
     assert_answer("overdue");
 
-    night.agent->alarm.sight.block.height = 1;
+    tell_answer(night.agent, 0,
+                (struct vitals_answer){.block = {.height = 1, .time = agent_now()},
+                                       .is_catching_up = true});
     poll_after(0);
     show_sentry_in_state_sync();
     poll_after(0);
@@ -159,24 +161,24 @@ static void any_version_can_be_loading_after_its_start(void **state)
     (void)state;
     node_pid = 1;
     is_node_active = true;
-    night.agent->guard.progress.answers = false;
+    tell_silence(night.agent, VITALS_SILENCE_SLOW);
     poll_after(0);
-    assert_false(night.agent->alarm.is_loading); /* it has answered, so it hangs */
+    assert_false(guard_is_node_loading(night.agent)); /* it has answered, so it hangs */
 
-    night.agent->queries.node_started_ms = zclock_mono() + MINUTE_MS;
+    tell_start(night.agent, 0);
     poll_after(0);
-    assert_true(night.agent->alarm.is_loading);
+    assert_true(guard_is_node_loading(night.agent));
     assert_false(is_refused_as_migration(false));
     is_node_active = false;
     poll_after(30000);
-    assert_false(night.agent->alarm.is_loading);
+    assert_false(guard_is_node_loading(night.agent));
 }
 
 static void a_plain_reboot_spares_a_migration(void **state)
 {
     (void)state;
     night.agent->owner.life = (struct life){.stage = LIFE_FINAL, .is_upgraded = true};
-    night.agent->guard.progress.answers = false;
+    tell_silence(night.agent, VITALS_SILENCE_SLOW);
     poll_after(0);
     assert_false(is_refused_as_migration(false)); /* it cannot be watched, and might have exited */
 
@@ -214,9 +216,9 @@ static void a_restart_replaces_only_a_plain_reboot(void **state)
 static void the_wait_for_a_restart_ends_when_the_alarm_rings(void **state)
 {
     (void)state;
-    night.agent->guard.progress.answers = false;
+    tell_silence(night.agent, VITALS_SILENCE_SLOW);
     poll_after(5 * MINUTE_MS);
-    night.agent->queries.node_started_ms = night.chain.now.ms;
+    tell_start(night.agent, 0);
     poll_after(MINUTE_MS - 1);
     assert_null(restart_judge_outcome(night.agent));
     poll_after(1);
@@ -232,7 +234,7 @@ static bool is_restart_let_past_draw(void)
     for (int i = 0; i < 20 && !node.halted; i++) {
         night_advance(WORLD_BLOCK_MS / 2);
         night.agent->core.memory.errand = ERRAND_REBOOT;
-        agent_judge_trial(night.agent, &node);
+        node = agent_derive_node_state(night.agent);
     }
     return node.halted;
 }
@@ -264,7 +266,7 @@ static uint32_t count_own_nodes(const char *pex)
     witness_read_own_nodes(night.agent, agent_dir(night.agent));
     assert_true(file_remove(folder, "config.toml"));
     assert_int_equal(rmdir(folder), 0);
-    return night.agent->witnesses.own_id_count;
+    return night.agent->writer.witnesses.own_id_count;
 }
 
 static void private_peers_without_pex_are_own_nodes(void **state)

@@ -13,7 +13,6 @@
 #include "node/agent/internal.h"
 #include "node/agent/role.h"
 #include "node/base/file.h"
-#include "node/guard/absence.h"
 #include "tests/node/incident_world.h"
 
 int __wrap_runtime_pid(const struct runtime *runtime);
@@ -64,22 +63,26 @@ static void remove_node_settings(void)
 static void two_late_votes_on_an_idle_chain_prove_no_mute_node(void **state)
 {
     struct agent *agent = night.agent;
-    struct guard_remote_signer *signer = &agent->guard.cause.signer;
     (void)state;
     night.chain.silent[US] = true;
     night_advance(WORLD_BLOCK_MS);
     const struct height head = view_head(night.chain.view);
-    agent->guard.progress.idle_ms = 10 * MINUTE_MS;
-    agent->guard.absence = (struct guard_absence){.checked = head, .since_ms = night.chain.now.ms};
-    assert_true(absence_is_node_mute(agent));
-    assert_false(absence_is_proven(agent));
-    *signer = (struct guard_remote_signer){.line = "timed out", .seen_ms = night.chain.now.ms};
-    assert_true(absence_is_proven(agent));
-    signer->line[0] = '\0';
+    agent->writer.empty_block_ms = 10 * MINUTE_MS;
+    writer_refresh_facts(agent);
+    tell_event(agent,
+               (struct vitals_event){.kind = VITALS_LATEST_COMMIT, .block.dated.height = head.n});
+    assert_true(vitals_is_node_mute(&agent->vitals));
+    assert_false(vitals_is_absence_proven(&agent->vitals));
+    tell_event(agent,
+               (struct vitals_event){.kind = VITALS_COMPLAINT, .complaint.line = "timed out"});
+    assert_true(vitals_is_absence_proven(&agent->vitals));
+    tell_event(agent, (struct vitals_event){.kind = VITALS_COMPLAINT, .complaint.line = ""});
     write_signing_state(head.n);
-    assert_false(absence_is_proven(agent));
+    writer_refresh_facts(agent);
+    assert_false(vitals_is_absence_proven(&agent->vitals));
     write_signing_state(head.n - 2);
-    assert_true(absence_is_proven(agent));
+    writer_refresh_facts(agent);
+    assert_true(vitals_is_absence_proven(&agent->vitals));
     remove_node_settings();
 }
 

@@ -16,6 +16,7 @@
 #include "node/runtime/internal.h"
 #include "tests/node/desk_world.h"
 #include "tests/node/lines.h"
+#include "tests/node/told_node.h"
 
 #define UPGRADE 1000
 #define WRONG_HASH "wrong Block.Header.AppHash.  Expected 0A, got 0B"
@@ -138,6 +139,18 @@ static void a_rejected_proposal_is_no_failure(void **state)
         assert_int_equal(classify_line(failures[i]), FAILURE_WRONG_HASH);
 }
 
+/* Lets the chain rest for a minute, in which the node answers or not. */
+static void let_chain_rest(bool answers)
+{
+    const struct vitals_facts rest = {.pace = {.may_rest = true, .rest_ms = 10 * MINUTE_MS}};
+    tell_event(agent, (struct vitals_event){.kind = VITALS_FACTS, .facts = &rest});
+    agent->writer.empty_block_ms = MINUTE_MS;
+    if (answers)
+        tell_answer(agent, MINUTE_MS, (struct vitals_answer){});
+    else
+        tell_silence(agent, VITALS_SILENCE_CLOSED);
+}
+
 static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
 {
     (void)state;
@@ -150,15 +163,14 @@ static void the_log_is_read_on_an_idle_chain_during_a_trial(void **state)
         settings_read_flag((struct settings *)agent->settings, SETTING_PROCESS_LOG, path, &fault));
     guard_load_failure_cause(agent);
     assert_true(file_save(agent_dir(agent), "node.log", line, strlen(line), NULL));
-    agent->guard.progress = (struct guard_progress){
-        .answers = true, .height_ms = zclock_mono() - MINUTE_MS, .idle_ms = MINUTE_MS};
-    assert_int_equal(guard_judge_chain(agent), VERDICT_CHAIN_IDLES);
+    let_chain_rest(true);
+    assert_int_equal(vitals_judge_chain(&agent->vitals), VERDICT_CHAIN_IDLES);
     guard_find_failure_cause(agent);
-    assert_int_equal(agent->guard.cause.line.kind, FAILURE_NONE);
+    assert_int_equal(vitals_get_failure_kind(&agent->vitals), FAILURE_NONE);
 
     agent->owner.life.stage = LIFE_ON_TRIAL;
     guard_find_failure_cause(agent);
-    assert_int_equal(agent->guard.cause.line.kind, FAILURE_WRONG_HASH);
+    assert_int_equal(vitals_get_failure_kind(&agent->vitals), FAILURE_WRONG_HASH);
     assert_non_null(strstr(agent->guard.cause.rejection.text, "prevoting nil"));
     guard_forget_failure_cause(agent);
     assert_int_equal(agent->guard.cause.rejection.kind, FAILURE_NONE);
@@ -190,7 +202,10 @@ static void set_path(enum setting setting, const char *name)
  * blame. */
 static bool is_exit_excused(const char *text)
 {
-    agent->guard.cause.signer.seen_ms -= MINUTE_MS;
+    if (vitals_is_signer_away(&agent->vitals))
+        tell_past_event(
+            agent, MINUTE_MS,
+            (struct vitals_event){.kind = VITALS_COMPLAINT, .complaint.line = NO_SIGNER});
     append_to_file("node.log", text);
     assert_true(guard_explain_exit(agent));
     return agent->guard.cause.signer.has_caused_exit;
@@ -204,9 +219,9 @@ static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
     begin_install();
     assert_true(is_exit_excused(NO_SIGNER "Usage:\n  noded start [flags]\n"));
     assert_true(is_exit_excused("{\"err\":\"Error with private validator grpc client\"}\r\n"));
-    assert_true(guard_is_signer_away(agent));
+    assert_true(vitals_is_signer_away(&agent->vitals));
     assert_false(is_exit_excused(""));
-    assert_false(guard_is_signer_away(agent));
+    assert_false(vitals_is_signer_away(&agent->vitals));
     assert_false(is_exit_excused(NO_SIGNER "panic: nil pointer dereference\n"));
     assert_false(
         is_exit_excused(NO_SIGNER "INF SignerListener: Connected\nError: no such store\n"));
@@ -218,20 +233,6 @@ static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
     agent->owner.life.stage = LIFE_ON_TRIAL;
     assert_false(is_exit_excused(NO_SIGNER));
     assert_true(file_remove(agent_dir(agent), "node.log"));
-}
-
-/* At the level warn, the node does not log that its signer has returned. */
-static void only_a_newer_vote_ends_a_complaint_about_the_signer(void **state)
-{
-    (void)state;
-    struct guard_remote_signer *signer = &agent->guard.cause.signer;
-    const struct own_vote votes[] = {{51, 0}, {51, 0}, {0, 0}, {51, 1}};
-    for (size_t i = 0; i < sizeof votes / sizeof *votes; i++) {
-        signer->vote = votes[i];
-        guard_take_signer_news(agent, read_line("ERR SignerListener: Ping timeout"));
-        guard_end_signer_search(agent);
-        assert_int_equal(guard_is_signer_away(agent), votes[i].round == 0);
-    }
 }
 
 static void exit_with(const char *output)
@@ -267,11 +268,10 @@ static enum failure_kind search_after(const char *output, bool answers)
 {
     append_to_file("node.log", output);
     agent->owner.life.stage = LIFE_ON_TRIAL; /* so that a chain at rest is no reason to skip it */
-    agent->guard.progress = (struct guard_progress){
-        .answers = answers, .height_ms = zclock_mono() - MINUTE_MS, .idle_ms = MINUTE_MS};
+    let_chain_rest(answers);
     agent->guard.cause.read_ms = zclock_mono() - MINUTE_MS;
     guard_find_failure_cause(agent);
-    return agent->guard.cause.line.kind;
+    return vitals_get_failure_kind(&agent->vitals);
 }
 
 static void a_failure_belongs_to_one_run(void **state)
@@ -311,7 +311,8 @@ static void a_failure_belongs_to_one_run(void **state)
         for (int second = 0; second < 3; second++)
             last_words_poll(agent);
         bool lasts = cases[i].kind != FAILURE_NONE;
-        assert_non_null(strstr(lasts ? agent->guard.cause.line.text : last_words_get(agent)->quote,
+        assert_non_null(strstr(lasts ? vitals_get_failure(&agent->vitals)->line.text
+                                     : last_words_get(agent)->quote,
                                cases[i].words));
         guard_forget_failure_cause(agent);
     }
@@ -322,7 +323,7 @@ static void a_failure_belongs_to_one_run(void **state)
 static void let_time_pass(bool answers)
 {
     struct guard_last_words *last = &agent->guard.last_words;
-    agent->guard.progress.answers = answers;
+    let_chain_rest(answers);
     for (int i = 0; i < 2; i++) {
         last->answered_at.unix_ms -= MINUTE_MS;
         last->next_since.unix_ms -= MINUTE_MS;
@@ -490,7 +491,7 @@ static void poll_at_height(uint64_t height, uint64_t planned)
 {
     facts->next.present = planned > 0;
     facts->next.height = (int64_t)planned;
-    agent->guard.progress.height = height;
+    tell_height(agent, height);
     guard_poll_trial(agent);
 }
 
@@ -577,7 +578,7 @@ static void no_rollback_crosses_a_rise_of_the_app_version(void **state)
     assert_int_equal(ask_for(STEP_START), STEP_START);
     poll_at_height(UPGRADE - 10, 0);
     guard_take_header(agent, height_at(UPGRADE - 1), 8);
-    agent->guard.progress.height = UPGRADE;
+    tell_height(agent, UPGRADE);
     guard_take_header(agent, height_at(UPGRADE), 9);
     reload_record();
     poll_at_height(UPGRADE + 20, 0);
@@ -639,8 +640,8 @@ static bool is_install_ignored(const char *in_place, uint64_t app_version)
                                    "sh -c 'echo ${STAGGER_TURN_TARGET:-$IN_PLACE}'", &fault));
     driver.reinit = SETTING_COMMAND_REINIT;
     driver.program = SETTING_COMMAND_PROGRAM;
-    agent->sight = (struct node_sight){
-        .version = "8.0.8", .app_version = app_version, .is_version_current = true};
+    tell_event(agent, (struct vitals_event){.kind = VITALS_APPLICATION,
+                                            .application = {"8.0.8", 1, app_version}});
     guard_note_running_binary(agent, true);
     const char *failure = guard_find_ignored_install(agent, "v9.0.4");
     while (naming->patch.ready || naming->installed.ready) {
@@ -688,26 +689,7 @@ static void a_request_that_replaces_a_waived_one_has_a_budget(void **state)
     assert_int_equal(record->account.budget, 60);
 }
 
-/* --- when the upkeep can replace a version's copy --- */
-
-static void a_node_is_in_sync_only_after_a_recent_block(void **state)
-{
-    (void)state;
-    struct guard_progress *progress = &agent->guard.progress;
-    progress->answers = true;
-    assert_false(guard_is_node_in_sync(agent));
-    progress->rose_ms = zclock_mono();
-    assert_true(guard_is_node_in_sync(agent));
-    progress->catches_up = true;
-    assert_false(guard_is_node_in_sync(agent));
-    progress->catches_up = false;
-    progress->rose_ms -= 5 * MINUTE_MS;
-    assert_false(guard_is_node_in_sync(agent));
-    progress->idle_ms = 10 * MINUTE_MS; /* empty blocks are that rare */
-    assert_true(guard_is_node_in_sync(agent));
-    progress->idle_ms = INT64_MAX; /* the chain makes no empty blocks */
-    assert_false(guard_is_node_in_sync(agent));
-}
+/* --- an earlier record --- */
 
 /* Saves the record of a switch as 0.3.0 has it, and returns what the life is then, also after it
  * has been saved. */
@@ -749,7 +731,6 @@ int main(void)
         TEST(a_rejected_proposal_is_no_failure),
         TEST(the_log_is_read_on_an_idle_chain_during_a_trial),
         TEST(each_exit_for_the_signer_needs_a_line_of_its_own),
-        TEST(only_a_newer_vote_ends_a_complaint_about_the_signer),
         TEST(each_exit_has_its_own_words),
         TEST(a_failure_belongs_to_one_run),
         TEST(an_outlived_error_explains_no_exit),
@@ -771,7 +752,6 @@ int main(void)
         TEST(the_previous_report_is_right_only_for_a_binary_that_contains_it),
         TEST(a_waiver_lasts_as_long_as_its_request),
         TEST(a_request_that_replaces_a_waived_one_has_a_budget),
-        TEST(a_node_is_in_sync_only_after_a_recent_block),
     };
 #undef TEST
     return cmocka_run_group_tests_name("guard_trial", tests, NULL, NULL);

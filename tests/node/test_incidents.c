@@ -377,8 +377,7 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
     assert_int_equal(symlink(".", data), 0);
     hang_our_node();
     night.disk_full = true;
-    night.agent->guard.cause.line =
-        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "no space left"};
+    tell_failure(night.agent, FAILURE_DISK_FULL, "no space left", 0);
     night_advance(MINUTE_MS);
     assert_status_says("its node's disk is full", "stagger reboot");
 
@@ -390,13 +389,12 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
     assert_status_says("/config", "has room again");
 
     night.full_folder = NULL;
-    night.agent->guard.cause.line =
-        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "disk quota exceeded"};
+    tell_failure(night.agent, FAILURE_DISK_FULL, "disk quota exceeded", 0);
     assert_status_says("df -h", "has room again");
 
-    night.agent->guard.cause.line =
-        (struct failure_line){.kind = FAILURE_DISK_FULL, .text = "no space left"};
-    night.agent->guard.cause.exits = 2; /* restarts have not helped */
+    tell_failure(night.agent, FAILURE_DISK_FULL, "no space left", 0);
+    tell_exit(night.agent);
+    tell_exit(night.agent); /* restarts have not helped */
     assert_status_says("df -h", "stagger reboot");
     night_end();
 }
@@ -404,9 +402,8 @@ static void a_disk_with_room_again_needs_a_restart(void **state)
 /* Lets the nodes of chain.others report that they have stayed at this height for a minute. */
 static void report_others_stopped_at(uint64_t height)
 {
-    int64_t now_ms = night.chain.now.ms;
-    night.agent->witnesses.others = night.agent->guard.progress.others = (struct height_report){
-        .height = height, .heard_ms = now_ms, .since_ms = now_ms - MINUTE_MS};
+    tell_standing_source(night.agent, VITALS_STRANGERS, height, MINUTE_MS);
+    tell_standing_source(night.agent, VITALS_OTHERS, height, MINUTE_MS);
 }
 
 static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
@@ -415,8 +412,7 @@ static void a_wrong_hash_in_a_halt_blames_no_one(void **state)
     night_begin();
     stop_chain_for_all();
     night_advance(2 * MINUTE_MS);
-    night.agent->guard.cause.line =
-        (struct failure_line){.kind = FAILURE_WRONG_HASH, .text = "wrong AppHash"};
+    tell_failure(night.agent, FAILURE_WRONG_HASH, "wrong AppHash", 0);
     report_others_stopped_at(night.chain.height);
     assert_status_says("\"hash-disputed\"", "snapshot");
     assert_status_says("the chain has stopped for everyone", "state differs");
@@ -451,19 +447,22 @@ static void a_plain_cancel_keeps_a_version_that_signs_without_rpc(void **state)
     struct agent *agent = night.agent;
     night.target = "v2";
     agent->owner.life.stage = LIFE_ON_TRIAL;
-    agent->queries.node_started_ms = night.chain.now.ms - MINUTE_MS;
-    night.own.answers = false;
+    tell_start(agent, MINUTE_MS);
+    tell_silence(agent, VITALS_SILENCE_SLOW);
     assert_false(agent_cancels_version(agent, &cancel));
 
+    const struct vitals signing = agent->vitals;
     night.chain.node.up = false; /* it has exited */
+    writer_follow_driver(agent);
     assert_true(agent_cancels_version(agent, &cancel));
+
     night.chain.node.up = true;
-
-    agent->queries.node_started_ms = night.chain.now.ms; /* the signatures are from before */
+    writer_follow_driver(agent); /* the signatures are from before this start */
     assert_true(agent_cancels_version(agent, &cancel));
-    agent->queries.node_started_ms -= MINUTE_MS;
 
+    agent->vitals = signing;
     change_setting(SETTING_RUNTIME_SIGNS_ON, "yes");
+    writer_refresh_facts(agent);
     assert_true(agent_cancels_version(agent, &cancel));
     night_end();
 }

@@ -17,7 +17,7 @@
 
 #include "node/base/disk.h"
 #include "node/base/file.h"
-#include "node/guard/loaded.h"
+#include "node/state/loaded.h"
 #include "node/home/signer_check.h"
 #include "tests/node/desk_world.h"
 

@@ -14,6 +14,7 @@
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
 #include "node/runtime/internal.h"
+#include "node/vitals/writer.h"
 #include "tests/node/desk_world.h"
 #include "tests/node/lines.h"
 
@@ -170,6 +171,7 @@ static bool is_exit_at_upgrade(const char *text)
 {
     append_to_file("node.log", text);
     runtime.falls++;
+    (void)writer_take_report(agent, RUNTIME_DOWN);
     assert_true(guard_explain_exit(agent));
     guard_find_failure_cause(agent);
     guard_poll_trial(agent);

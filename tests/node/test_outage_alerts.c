@@ -36,8 +36,8 @@ static void pass_time(int64_t ms)
 {
     for (; ms > 0; ms -= TICK_MS) {
         night_advance(TICK_MS);
-        alarm_take_block(night.agent, night.chain.view, true);
-        alarm_poll(night.agent);
+        writer_take_block(night.agent, night.chain.view, true);
+        night_poll_alarm();
     }
 }
 
@@ -45,8 +45,8 @@ static int begin_test(void **state)
 {
     (void)state;
     night_begin();
-    alarm_take_block(night.agent, night.chain.view, true);
-    alarm_poll(night.agent);
+    writer_take_block(night.agent, night.chain.view, true);
+    night_poll_alarm();
     return 0;
 }
 
@@ -67,7 +67,7 @@ static void change_setting(enum setting setting, const char *value)
 static void restart_agent(void)
 {
     night_restart_agent();
-    alarm_poll(night.agent);
+    night_poll_alarm();
 }
 
 /* Adds PagerDuty to the webhook. Without a `key`, its file is missing. */
@@ -656,8 +656,7 @@ static void freeze_sentry(int times, int64_t ms)
     night.agent->self.is_follower = night.process_runs = true;
     for (int i = 0; i < times; i++) {
         night.is_answer_awaited = true;
-        night.own.answers = false;
-        night.own.failure = RPC_FAILURE_TIMED_OUT;
+        tell_silence(night.agent, VITALS_SILENCE_SLOW);
         pass_time(ms);
         night.is_answer_awaited = false;
         pass_time(12000);

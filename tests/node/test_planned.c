@@ -29,8 +29,8 @@ static int begin_test(void **state)
 {
     (void)state;
     night_begin();
-    alarm_take_block(night.agent, night.chain.view, true);
-    alarm_poll(night.agent);
+    writer_take_block(night.agent, night.chain.view, true);
+    night_poll_alarm();
     return 0;
 }
 
@@ -55,8 +55,8 @@ static void pass_time(int64_t ms)
 {
     for (; ms > 0; ms -= TICK_MS) {
         night_advance(TICK_MS);
-        alarm_take_block(night.agent, night.chain.view, true);
-        alarm_poll(night.agent);
+        writer_take_block(night.agent, night.chain.view, true);
+        night_poll_alarm();
     }
 }
 
@@ -102,10 +102,10 @@ static void a_node_that_only_answers_after_an_outage_is_not_ok(void **state)
     pass_time(3 * MINUTE_MS);
     assert_int_equal(find_worst_concern().level, MESSAGE_CRITICAL);
 
-    ((struct feed_own *)feed_own(night.agent->feed))->answers = true;
+    tell_height(night.agent, night.chain.height);
     night.agent->follow.ready = false;
     night.agent->alarm.excused.at_ms = zclock_mono();
-    alarm_poll(night.agent);
+    night_poll_alarm();
     struct concerns all = {.count = 0};
     concerns_check_alarm(night.agent, &all);
     assert_int_equal(all.list[0].level, MESSAGE_WARNING);
@@ -119,7 +119,7 @@ static void a_slow_start_within_the_expected_time_is_quiet(void **state)
     end_maintenance_with_slow_start();
     pass_time_quietly(3 * MINUTE_MS);
     night_restart_agent();
-    alarm_poll(night.agent);
+    night_poll_alarm();
     pass_time_quietly(3 * MINUTE_MS);
     world_come_back(&night.chain);
     pass_time_quietly(3 * MINUTE_MS);
@@ -183,7 +183,7 @@ static void only_an_exit_after_the_start_is_a_failure(void **state)
     snprintf(night.agent->node.trouble, sizeof night.agent->node.trouble, "it has exited");
     end_maintenance_with_slow_start();
     pass_time_quietly(MINUTE_MS);
-    night.agent->queries.node_started_ms = night.chain.now.ms;
+    tell_start(night.agent, 0);
     pass_time(MINUTE_MS);
     assert_int_equal(night.sent_count, 1);
     assert_non_null(strstr(night.sent[0].text, "it has exited"));
@@ -248,7 +248,8 @@ static void a_sentry_has_until_the_alarm_to_start_after_a_failed_trial(void **st
     (void)state;
     struct agent *agent = night.agent;
     agent->core.memory.failed = true;
-    agent->queries.node_started_ms = night.chain.now.ms + 1;
+    night.chain.now.ms++;
+    tell_start(agent, 0);
     assert_false(planned_explains_absence(agent)); /* a validator misses blocks in that time */
     agent->self.is_follower = true;
     assert_true(planned_explains_absence(agent));
@@ -258,7 +259,12 @@ static void a_sentry_has_until_the_alarm_to_start_after_a_failed_trial(void **st
     agent->alarm.answer = ALARM_RINGS;
     assert_false(planned_explains_absence(agent));
     agent->alarm.answer = ALARM_RECENT;
-    agent->alarm.evidence.made_ms = night.chain.now.ms + 2;
+    night.chain.now.ms++;
+    tell_event(agent, (struct vitals_event){.kind = VITALS_BLOCK,
+                                            .block = {.dated = {.height = night.chain.height + 1,
+                                                                .time = night.chain.now},
+                                                      .is_new = true,
+                                                      .has_vote = true}});
     assert_false(planned_explains_absence(agent));
 }
 

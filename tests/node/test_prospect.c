@@ -6,7 +6,6 @@
 
 #include <cmocka.h>
 
-#include "node/guard/health.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/sentries.h"
 #include "proto/gossip/host_note.h"
@@ -30,41 +29,6 @@ static void only_a_paused_validator_is_told_to_unpause(void **state)
     advice = prospect_advise(&prospect);
     assert_string_equal(shell_write_line(&advice, line), "stagger tx cancel-upgrade --name v2");
     assert_null(strstr(prospect_describe(&prospect, text), "stagger unpause"));
-}
-
-static void node_without_peers_still_works_but_is_not_ready(void **state)
-{
-    (void)state;
-    struct health_facts facts = {.answers = true, .alone_ms = 59000, .new_block_ms = 600000};
-    assert_true(health_is_ready(health_decide(&facts)));
-    facts.alone_ms = 60000;
-    assert_false(health_is_ready(health_decide(&facts)));
-    assert_int_equal(health_decide(&facts).state, HEALTH_WORKS);
-    facts.new_block_ms = 6000;
-    assert_true(health_is_ready(health_decide(&facts)));
-}
-
-static void only_the_nodes_own_fault_ends_readiness(void **state)
-{
-    (void)state;
-    static const struct {
-        struct health_facts facts;
-        enum health_state state;
-    } cases[] = {
-        {{.signs = true, .unanswered_ms = 60000}, HEALTH_WORKS},
-        {{.answers = true, .is_silent = true}, HEALTH_SILENT},
-        {{.answers = true, .has_halted = true, .has_failed = true}, HEALTH_HALTED},
-        {{.unanswered_ms = 9000}, HEALTH_UNHEARD},
-        {{.answers = true, .signs = true, .has_exited = true}, HEALTH_UNHEARD},
-        {{.unanswered_ms = 10000}, HEALTH_BROKEN},
-        {{.answers = true, .signs = true, .has_failed = true}, HEALTH_BROKEN},
-        {{.answers = true, .has_halted = true, .cannot_sign = true}, HEALTH_BROKEN},
-    };
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        const struct node_health health = health_decide(&cases[i].facts);
-        assert_int_equal(health.state, cases[i].state);
-        assert_int_equal(health_is_ready(health), cases[i].state != HEALTH_BROKEN);
-    }
 }
 
 static void sentries_are_own_or_few_peers_without_a_validator(void **state)
@@ -121,8 +85,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_paused_validator_is_told_to_unpause),
-        cmocka_unit_test(node_without_peers_still_works_but_is_not_ready),
-        cmocka_unit_test(only_the_nodes_own_fault_ends_readiness),
         cmocka_unit_test(sentries_are_own_or_few_peers_without_a_validator),
         cmocka_unit_test(note_is_read_only_for_its_plan_and_leaves_the_statement),
         cmocka_unit_test(long_releases_stay_different),

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/status/concern_halt.h"
 #include "node/upgrade/situation.h"
@@ -72,8 +72,7 @@ static int begin_test(void **state)
     agent->upgrade->at_height.manages = true;
     agent->upgrade->at_height.plan = plan;
     agent->owner.life = (struct life){.stage = LIFE_FINAL, .is_upgraded = true, .upgrade = plan};
-    agent->witnesses.peer_count = 1;
-    agent->witnesses.counted_ms = night.chain.now.ms;
+    tell_peer_count(agent, 1);
     return 0;
 }
 
@@ -102,11 +101,7 @@ static enum situation diagnose(void)
 
 static void log_failure(enum failure_kind kind, const char *text, int64_t ago_ms)
 {
-    struct failure_line *line = &night.agent->guard.cause.line;
-    line->kind = kind;
-    line->cause = node_words_find_cause(text);
-    text_fit(line->text, sizeof line->text, "%s", text);
-    night.agent->witnesses.failed_ms = night.chain.now.ms - ago_ms;
+    tell_failure(night.agent, kind, text, ago_ms);
 }
 
 /* Watches the halt for so long, in which every so many seconds a roll call gets no answer. */
@@ -118,7 +113,7 @@ static enum diagnosis_level watch_with_lost_answers(int others, int64_t ms, int 
         if (second % every_s == 0)
             json_object_clear(roll_call);
         night.chain.now.ms += 1000;
-        night.agent->witnesses.counted_ms = night.chain.now.ms;
+        tell_peer_count(night.agent, night.agent->vitals.run.peer_count);
         situation_watch_halt(night.agent);
     }
     struct upgrade_report report;
@@ -146,10 +141,8 @@ static void lost_answers_do_not_put_off_the_page_for_too_few_votes(void **state)
 /* Lets a stranger in chain.others stand at this height. */
 static void show_provider_at(uint64_t height)
 {
-    int64_t now_ms = night.chain.now.ms;
-    night.agent->witnesses.others = (struct height_report){
-        .height = height, .since_ms = now_ms - MINUTE_MS, .heard_ms = now_ms};
-    assert_true(guard_is_halt_proven(night.agent));
+    tell_standing_source(night.agent, VITALS_STRANGERS, height, MINUTE_MS);
+    assert_true(vitals_is_halt_proven(&night.agent->vitals));
 }
 
 static void a_provider_stops_the_time_to_jail_only_with_the_new_version(void **state)
@@ -176,7 +169,7 @@ static void a_node_that_sees_only_its_own_vote_cannot_tell(void **state)
     assert_int_equal(diagnose(), SITUATION_UNKNOWN);
     assert_says("its sentries have upgraded");
 
-    witness_record_height(&night.agent->witnesses.others, night.chain.height);
+    witness_take_height(night.agent, VITALS_STRANGERS, night.chain.height);
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
     assert_says("its sentries have upgraded");
     assert_says("call ");
@@ -192,8 +185,7 @@ static void votes_of_others_show_that_too_few_are_back(void **state)
 
 static void lose_peers(void)
 {
-    night.agent->witnesses.peer_count = 0;
-    night.agent->witnesses.alone_since_ms = night.chain.now.ms - 1000;
+    tell_past_event(night.agent, 1000, (struct vitals_event){.kind = VITALS_PEER_COUNT});
 }
 
 static void a_node_without_peers_does_not_count_who_is_back(void **state)
@@ -236,8 +228,8 @@ static enum diagnosis_advice advise_node_behind(void)
 {
     struct upgrade_report report;
     night.agent->node.awaits_upgrade = true;
-    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 4);
-    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+    witness_take_height(night.agent, VITALS_OTHERS, night.chain.height + 4);
+    witness_take_height(night.agent, VITALS_OTHERS, night.chain.height + 5);
     report_collect(night.agent, &report);
     const struct diagnosis found = report.diagnosis;
     report_release(&report);
@@ -248,10 +240,9 @@ static enum diagnosis_advice advise_node_behind(void)
 static void a_node_is_sent_to_its_peers_only_while_they_stand(void **state)
 {
     (void)state;
-    struct height_report *peers = &night.agent->guard.progress.peers;
-    witness_record_height(peers, night.chain.height + 1);
+    witness_take_height(night.agent, VITALS_PEERS, night.chain.height + 1);
     assert_int_equal(advise_node_behind(), ADVISE_CHECK_PEERS);
-    witness_record_height(peers, night.chain.height + 5);
+    witness_take_height(night.agent, VITALS_PEERS, night.chain.height + 5);
     assert_int_equal(advise_node_behind(), ADVISE_RESTART);
 }
 
@@ -288,7 +279,7 @@ static void a_node_gets_a_moment_to_show_the_first_block(void **state)
     (void)state;
     struct situation_watch *watch = &night.agent->upgrade->situation;
     count_votes(2);
-    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 1);
+    witness_take_height(night.agent, VITALS_OTHERS, night.chain.height + 1);
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
     watch->others_height = night.chain.height + 1;
     watch->rose_ms = agent_clock(night.agent).ms - 12000;
@@ -311,7 +302,7 @@ static enum situation diagnose_signing_state_of(int64_t ago_ms)
 static void an_old_signing_state_is_named_at_once_if_the_peers_wait_too(void **state)
 {
     (void)state;
-    witness_record_height(&night.agent->guard.progress.peers, night.chain.height);
+    witness_take_height(night.agent, VITALS_PEERS, night.chain.height);
     assert_int_equal(diagnose_signing_state_of(MINUTE_MS), SITUATION_CANNOT_VOTE);
     assert_says("signing-state reset");
 }
@@ -396,7 +387,7 @@ static void a_node_that_passes_the_prevote_step_can_vote(void **state)
 static void a_signing_state_that_has_just_risen_is_not_named(void **state)
 {
     (void)state;
-    witness_record_height(&night.agent->guard.progress.peers, night.chain.height);
+    witness_take_height(night.agent, VITALS_PEERS, night.chain.height);
     assert_int_not_equal(diagnose_signing_state_of(0), SITUATION_CANNOT_VOTE);
 }
 
@@ -446,14 +437,14 @@ static void an_unknown_error_is_quoted_and_blames_nothing(void **state)
         const struct shell_line remedy = problem_get_remedy(&report.problem);
         assert_string_not_equal(shell_word_at(&remedy, 1), "upgrade"); /* a restart can be */
         report_release(&report);
-        witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+        witness_take_height(night.agent, VITALS_OTHERS, night.chain.height + 5);
     }
 }
 
 static void a_wrong_state_is_not_cured_by_a_binary_alone(void **state)
 {
     (void)state;
-    witness_record_height(&night.agent->guard.progress.others, night.chain.height + 5);
+    witness_take_height(night.agent, VITALS_OTHERS, night.chain.height + 5);
     log_failure(FAILURE_WRONG_HASH, WRONG_HASH, 1000);
     assert_int_equal(diagnose(), SITUATION_BEHIND);
     assert_says("the binary that the others run");
@@ -464,12 +455,15 @@ static void a_migration_that_keeps_crashing_does_not_go_as_planned(void **state)
 {
     (void)state;
     struct agent *agent = night.agent;
-    agent->guard.progress.answers = false;
-    agent->alarm.is_loading = true;
+    tell_start(agent, 0);
+    tell_event(agent, (struct vitals_event){.kind = VITALS_BUSY});
     assert_int_equal(diagnose(), SITUATION_WORKING);
     assert_says("goes as planned");
 
-    agent->guard.cause.exits = 3;
+    for (int i = 0; i < 3; i++)
+        tell_past_event(agent, 2 * MINUTE_MS, (struct vitals_event){.kind = VITALS_EXIT});
+    tell_start(agent, 2 * MINUTE_MS);
+    tell_event(agent, (struct vitals_event){.kind = VITALS_BUSY});
     text_fit(agent->guard.cause.last_exit, sizeof agent->guard.cause.last_exit, "it has exited");
     agent->guard.last_words.words = node_words_find_in_text("panic: nil map");
     agent->guard.last_words.is_current = true;
@@ -477,7 +471,8 @@ static void a_migration_that_keeps_crashing_does_not_go_as_planned(void **state)
     assert_null(strstr(sentence, "goes as planned"));
     assert_says("panic: nil map");
 
-    agent->alarm.node_started_ms = night.chain.now.ms - 5000;
+    tell_exit(agent);
+    tell_start(agent, 0);
     assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
 }
 
@@ -497,7 +492,8 @@ static void a_node_that_no_one_starts_is_called_stopped(void **state)
     (void)state;
     night.agent->upgrade->at_height.is_supervised = true;
     (void)fault_set(&night.agent->upgrade->at_height.failure, "it has exited");
-    night.agent->guard.progress.answers = night.chain.node.up = false;
+    night.chain.node.up = false;
+    writer_follow_driver(night.agent);
     assert_int_equal(diagnose(), SITUATION_VERSION_FAILS);
     assert_says("`stagger reboot`");
 }

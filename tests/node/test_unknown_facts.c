@@ -1,5 +1,5 @@
 /* Tests that what is not known is neither stated nor sent as over, and that old facts do not stay
- * (node/status/concern_standing.h). */
+ * (node/status/concern_keep.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -15,7 +15,8 @@
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
 #include "node/status/concern_outlook.h"
-#include "node/status/concern_standing.h"
+#include "node/status/concern_keep.h"
+#include "node/status/status.h"
 #include "node/upgrade/report.h"
 #include "tests/node/incident_world.h"
 
@@ -89,8 +90,11 @@ static bool was_sent(enum message_kind kind, bool over)
 static void restart_agent_on_latest_block(void)
 {
     night_restart_agent();
-    alarm_take_block(night.agent, night.chain.view, false);
-    alarm_poll(night.agent);
+    tell_answer(
+        night.agent, 0,
+        (struct vitals_answer){.block = {.height = night.chain.height, .time = night.chain.time}});
+    writer_take_block(night.agent, night.chain.view, false);
+    night_poll_alarm();
 }
 
 static void a_new_agent_is_not_ok_with_old_blocks(void **state)
@@ -101,7 +105,6 @@ static void a_new_agent_is_not_ok_with_old_blocks(void **state)
     assert_true(is_shown("in the set and signing"));
 
     night.chain.now.ms += 30 * WORLD_BLOCK_MS;
-    night.own.seen_ms = night.chain.now.ms;
     restart_agent_on_latest_block();
     assert_int_not_equal(read_check_level(), 0);
     assert_false(is_shown("in the set and signing"));
@@ -111,16 +114,17 @@ static void a_new_agent_without_evidence_warns_and_sends_nothing(void **state)
 {
     (void)state;
     night_restart_agent();
-    alarm_poll(night.agent);
+    night.are_signatures_unread = true;
+    night_poll_alarm();
     assert_int_equal(read_check_level(), 0);
     night_advance(15 * TICK_MS);
-    alarm_poll(night.agent);
+    night_poll_alarm();
     assert_int_equal(read_check_level(), 1);
     assert_true(is_shown("the agent has just started"));
 
     night_advance(2 * TICK_MS);
-    alarm_take_block(night.agent, night.chain.view, true);
-    alarm_poll(night.agent);
+    writer_take_block(night.agent, night.chain.view, true);
+    night_poll_alarm();
     night_advance(2 * TICK_MS);
     assert_int_equal(read_check_level(), 0);
     assert_int_equal(night.sent_count, 0);
@@ -131,7 +135,7 @@ static void a_new_agent_without_evidence_warns_and_sends_nothing(void **state)
 static void set_own_vote(bool counts)
 {
     json_decref(roll_call);
-    roll_call = json_pack("{s:b}", "own_vote", counts);
+    roll_call = json_pack("{s:b, s:i}", "own_vote", counts, "height", (int)night.chain.height + 1);
 }
 
 static void a_vote_in_a_halt_ends_a_remembered_outage(void **state)
@@ -165,13 +169,13 @@ static void a_vote_without_a_proven_halt_ends_nothing(void **state)
     night.reachable = false;
     set_own_vote(true);
     night_advance(TICK_MS);
-    assert_false(concerns_is_back_in_halt(night.agent));
+    assert_false(status_is_back_in_halt(night.agent));
     night_advance(2 * MINUTE_MS);
-    assert_false(concerns_is_back_in_halt(night.agent));
+    assert_false(status_is_back_in_halt(night.agent));
 
     night.reachable = true;
     night_advance(MINUTE_MS);
-    assert_true(concerns_is_back_in_halt(night.agent));
+    assert_true(status_is_back_in_halt(night.agent));
 }
 
 /* --- before a halt --- */
@@ -283,11 +287,12 @@ static void old_blocks_say_nothing_about_the_clock(void **state)
         show_block_of_age(age_ms);
         assert_int_equal(night.agent->follow.clock_off_ms, 0);
     }
-    night.own.catching_up = true; /* no faster than the chain */
+    tell_answer(night.agent, 0,
+                (struct vitals_answer){.is_catching_up = true}); /* no faster than the chain */
     for (int i = 0; i < 3; i++)
         show_block_of_age(6 * MINUTE_MS);
     assert_int_equal(night.agent->follow.clock_off_ms, 0);
-    night.own.catching_up = false;
+    tell_height(night.agent, night.chain.height);
     show_block_of_age(6 * MINUTE_MS);
     assert_true(is_shown("this host's clock is 6m ahead"));
 }

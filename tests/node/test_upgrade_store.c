@@ -19,6 +19,7 @@
 #include "node/upgrade/history.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/journal_sim.h"
+#include "tests/node/told_node.h"
 
 #define OWNER "story-1 0101010101010101010101010101010101010101"
 #define NOW ((struct instant){INT64_C(1700000000000)})
@@ -171,11 +172,11 @@ static void halt_waits_for_go_during_a_maintenance(void **state)
     halt_update_confirmation_need(halt);
     assert_true(halt->policy.asks);
 
-    agent->guard.progress.answers = true; /* only the validator is paused */
+    tell_height(agent, 1); /* only the validator is paused */
     halt_update_confirmation_need(halt);
     assert_false(halt->policy.asks);
 
-    agent->guard.progress.answers = false;
+    tell_silence(agent, VITALS_SILENCE_CLOSED);
     assert_true(halt_confirm(halt, &fault));
     assert_false(halt->policy.asks);
 }

@@ -1,5 +1,5 @@
 /* Collects the heights that others report, and who of them is a stranger (witness.h). */
-#include "node/guard/witness.h"
+#include "node/vitals/witness.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>
@@ -10,27 +10,24 @@
 #include "node/base/node_options.h"
 #include "node/base/recent.h"
 #include "node/rpc/reply_peers.h"
+#include "node/vitals/writer.h"
 #include "proto/base/compare.h"
 #include "proto/base/fnv.h"
 #include "proto/base/text.h"
 
 #define HEIGHTS_MAX 512
-#define COUNT_MS 30000        /* between two requests for the number of peers */
-#define COUNT_FRESH_MS 100000 /* for so long that number is shown */
+#define FRESH_MS 15000 /* for so long the height of a peer counts */
 
-bool witness_is_fresh(const struct height_report *report)
+static void take_report(struct agent *agent, enum vitals_source source, uint64_t height,
+                        uint32_t count)
 {
-    return is_recent(report->heard_ms, WITNESS_FRESH_MS);
+    writer_take_event(
+        agent, (struct vitals_event){.kind = VITALS_REPORT, .report = {source, height, count}});
 }
 
-void witness_record_height(struct height_report *report, uint64_t height)
+void witness_take_height(struct agent *agent, enum vitals_source source, uint64_t height)
 {
-    bool is_fresh = witness_is_fresh(report);
-    if (!is_fresh || height != report->height)
-        *report = (struct height_report){.height = height,
-                                         .since_ms = zclock_mono(),
-                                         .has_risen = is_fresh && height > report->height};
-    report->heard_ms = zclock_mono();
+    take_report(agent, source, height, 1);
 }
 
 /* --- the operator's own nodes --- */
@@ -43,7 +40,7 @@ static uint64_t hash_node_id(const char *text)
     return text_hash(id.text);
 }
 
-static bool is_own_node(const struct agent_witnesses *all, uint64_t id)
+static bool is_own_node(const struct writer_witnesses *all, uint64_t id)
 {
     for (uint32_t i = 0; i < all->own_id_count; i++)
         if (all->own_ids[i] == id)
@@ -53,12 +50,12 @@ static bool is_own_node(const struct agent_witnesses *all, uint64_t id)
 
 bool witness_is_own_node(const struct agent *agent, const char *node_id)
 {
-    return is_own_node(&agent->witnesses, hash_node_id(node_id));
+    return is_own_node(&agent->writer.witnesses, hash_node_id(node_id));
 }
 
 void witness_note_own_node(struct agent *agent, const char *node_id)
 {
-    struct agent_witnesses *all = &agent->witnesses;
+    struct writer_witnesses *all = &agent->writer.witnesses;
     uint64_t id = hash_node_id(node_id);
     if (id != FNV_BASIS && !is_own_node(all, id) && all->own_id_count < WITNESS_OWN_IDS_MAX)
         all->own_ids[all->own_id_count++] = id;
@@ -113,7 +110,7 @@ static struct sources list_sources(const struct agent *agent, uint32_t endpoint,
                                    struct instant shown[RPC_ENDPOINTS_MAX])
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
-    shown[0] = agent->alarm.sight.block.time;
+    shown[0] = vitals_get_answer(&agent->vitals)->block.time;
     for (uint32_t i = 0; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         bool counts = one->answered && one->status.latest_height > 0 &&
@@ -129,8 +126,8 @@ bool witness_is_other_behind(const struct agent *agent, uint32_t endpoint)
     struct instant shown[RPC_ENDPOINTS_MAX] = {{0}};
     const struct sources sources = list_sources(agent, endpoint, shown);
     /* That block is from any source, so it can show that this one is behind, but confirms nothing. */
-    if (agent->alarm.latest.time.ms > shown[0].ms)
-        shown[0] = agent->alarm.latest.time;
+    if (agent->vitals.course.head.time.ms > shown[0].ms)
+        shown[0] = agent->vitals.course.head.time;
     return source_is_behind(&sources, endpoint);
 }
 
@@ -145,7 +142,6 @@ void witness_take_others(struct agent *agent)
 {
     const struct chain_comparison *all = chain_comparison(agent->chain);
     uint64_t best = 0, best_stranger = 0;
-    witness_note_own_node(agent, all->witnesses[0].status.node_id);
     for (uint32_t i = 1; i < all->count; i++) {
         const struct chain_witness *one = &all->witnesses[i];
         uint64_t height = (uint64_t)one->status.latest_height;
@@ -154,23 +150,23 @@ void witness_take_others(struct agent *agent)
         if (height > best)
             best = height;
         if (height > best_stranger &&
-            !is_own_node(&agent->witnesses, hash_node_id(one->status.node_id)))
+            !is_own_node(&agent->writer.witnesses, hash_node_id(one->status.node_id)))
             best_stranger = height;
     }
     if (best > 0)
-        witness_record_height(&agent->guard.progress.others, best);
+        witness_take_height(agent, VITALS_OTHERS, best);
     if (best_stranger > 0)
-        witness_record_height(&agent->witnesses.others, best_stranger);
+        witness_take_height(agent, VITALS_STRANGERS, best_stranger);
 }
 
 /* --- peers --- */
 
-/* Sorts the heights, and records the one that more than half of them have reached. */
-static void record_majority_height(struct height_report *report, uint64_t *heights, size_t count)
+/* Sorts the heights, and passes on the one that more than half of them have reached. */
+static void take_majority_height(struct agent *agent, enum vitals_source source, uint64_t *heights,
+                                 uint32_t count)
 {
     qsort(heights, count, sizeof *heights, compare_uint64);
-    if (count > 0)
-        witness_record_height(report, heights[(count - 1) / 2]);
+    take_report(agent, source, count > 0 ? heights[(count - 1) / 2] : 0, count);
 }
 
 /* Returns whether the node's consensus has failed in its present run. It reads no more messages of
@@ -179,17 +175,17 @@ static void record_majority_height(struct height_report *report, uint64_t *heigh
  * Without the node's log, a failure shows in that the node cannot deliver its own blocks. */
 static bool are_own_peers_frozen(const struct agent *agent)
 {
-    enum failure_kind kind = agent->guard.cause.line.kind;
+    const struct vitals_failure *failure = vitals_get_failure(&agent->vitals);
     bool is_reading = agent->follow.stage == AGENT_READING && !agent->instance.suspended;
     if (is_reading && *agent->log.waiting_for && !agent->log.progresses)
         return true;
-    if (kind == FAILURE_NEEDS_UPGRADE)
-        return agent->guard.progress.height_ms <= agent->witnesses.failed_ms;
-    return kind != FAILURE_NONE;
+    if (failure->line.kind == FAILURE_NEEDS_UPGRADE)
+        return failure->found_ms == 0 || agent->vitals.run.height_ms <= failure->found_ms;
+    return failure->line.kind != FAILURE_NONE;
 }
 
 /* Stores an outside peer, in place of its earlier report or else of the oldest one. */
-static void store_outside_peer(struct agent_witnesses *all, struct outside_peer peer)
+static void store_outside_peer(struct writer_witnesses *all, struct outside_peer peer)
 {
     struct outside_peer *place = all->peers;
     for (struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++) {
@@ -206,15 +202,15 @@ static void store_outside_peer(struct agent_witnesses *all, struct outside_peer 
 /* Judges the outside peers that were heard lately by their majority. */
 static void sum_up_outside_peers(struct agent *agent)
 {
-    struct agent_witnesses *all = &agent->witnesses;
+    struct writer_witnesses *all = &agent->writer.witnesses;
     uint64_t heights[WITNESS_PEERS_MAX];
     bool is_frozen = are_own_peers_frozen(agent);
-    all->outside_count = 0;
+    uint32_t count = 0;
     for (const struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++)
-        if (is_recent(one->heard_ms, WITNESS_FRESH_MS) && (one->is_by_member || !is_frozen) &&
+        if (is_recent(one->heard_ms, FRESH_MS) && (one->is_by_member || !is_frozen) &&
             !is_own_node(all, one->id))
-            heights[all->outside_count++] = one->height;
-    record_majority_height(&all->outside, heights, all->outside_count);
+            heights[count++] = one->height;
+    take_majority_height(agent, VITALS_OUTSIDE, heights, count);
 }
 
 static void store_outside_peers(struct agent *agent, const json_t *dump, bool is_by_member)
@@ -232,36 +228,22 @@ static void store_outside_peers(struct agent *agent, const json_t *dump, bool is
          * own. */
         bool is_nameless = !*address && json_object_get(peer, "node_address");
         if (heard.height > 0 && index < HEIGHTS_MAX && !is_nameless)
-            store_outside_peer(&agent->witnesses, heard);
+            store_outside_peer(&agent->writer.witnesses, heard);
     }
-}
-
-static void record_peer_count(struct agent_witnesses *all, const json_t *answer)
-{
-    json_t *peers = reply_list_peer_ids(answer);
-    if (!peers)
-        return;
-    all->peer_count = (uint32_t)json_array_size(peers);
-    all->counted_ms = zclock_mono();
-    if (all->peer_count > 0)
-        all->alone_since_ms = 0;
-    else if (all->alone_since_ms == 0)
-        all->alone_since_ms = all->counted_ms;
-    json_decref(peers);
 }
 
 void witness_take_own_peers(struct agent *agent, const json_t *dump)
 {
     uint64_t heights[HEIGHTS_MAX];
-    size_t count = 0, index;
+    uint32_t count = 0;
+    size_t index;
     const json_t *peer;
     json_array_foreach(json_object_get(dump, "peers"), index, peer)
     {
         if (count < HEIGHTS_MAX && reply_read_peer_height(peer) > 0)
             heights[count++] = reply_read_peer_height(peer);
     }
-    record_majority_height(&agent->guard.progress.peers, heights, count);
-    record_peer_count(&agent->witnesses, dump);
+    take_majority_height(agent, VITALS_PEERS, heights, count);
     if (!are_own_peers_frozen(agent))
         store_outside_peers(agent, dump, false);
     sum_up_outside_peers(agent);
@@ -271,77 +253,4 @@ void witness_take_member_peers(struct agent *agent, const json_t *dump)
 {
     store_outside_peers(agent, dump, true);
     sum_up_outside_peers(agent);
-}
-
-static void on_peers_listed(void *owner, const struct rpc_answer *answer)
-{
-    struct agent_witnesses *all = &((struct agent *)owner)->witnesses;
-    all->count_ticket = 0;
-    if (answer->outcome == RPC_OK)
-        record_peer_count(all, answer->result);
-}
-
-void witness_poll_peer_count(struct agent *agent)
-{
-    struct agent_witnesses *all = &agent->witnesses;
-    if (!agent->guard.progress.answers) {
-        all->counted_ms = all->count_asked_ms = all->alone_since_ms = 0;
-        return;
-    }
-    /* A node that has just started has no peers yet, and its next block disproves that number. */
-    if (all->peer_count == 0 && all->counted_ms != 0 &&
-        agent->guard.progress.rose_ms > all->counted_ms &&
-        all->count_asked_ms - all->alone_since_ms < COUNT_MS)
-        all->counted_ms = all->count_asked_ms = 0;
-    if (all->count_ticket != 0 || is_recent(all->counted_ms, COUNT_MS) ||
-        is_recent(all->count_asked_ms, COUNT_MS))
-        return;
-    all->count_asked_ms = zclock_mono();
-    all->count_ticket = rpc_call(agent->rpc, "net_info", NULL, 0, on_peers_listed, agent);
-}
-
-int64_t witness_count_peers(const struct agent *agent)
-{
-    const struct agent_witnesses *all = &agent->witnesses;
-    return is_recent(all->counted_ms, COUNT_FRESH_MS) ? (int64_t)all->peer_count : -1;
-}
-
-int64_t witness_measure_alone_ms(const struct agent *agent)
-{
-    const struct view *view = agent_is_ready(agent) ? agent_view(agent) : NULL;
-    bool needs_peers =
-        !view || agent_is_follower(agent) || view_pulse(view, view_head(view))->members > 1;
-    return needs_peers && witness_count_peers(agent) == 0
-               ? zclock_mono() - agent->witnesses.alone_since_ms + 1
-               : 0;
-}
-
-/* --- the proof --- */
-
-/* Describes `count` nodes whose latest block is `height`. If the node has that block too, they have
- * been there for as long as the node has. */
-static struct halt_witness describe_witness(const struct agent *agent,
-                                            const struct height_report *report, uint32_t count,
-                                            uint64_t height)
-{
-    const struct guard_progress *progress = &agent->guard.progress;
-    bool is_level = height <= progress->height && progress->height_ms != 0;
-    int64_t since_ms =
-        is_level && progress->height_ms < report->since_ms ? progress->height_ms : report->since_ms;
-    if (!witness_is_fresh(report))
-        return (struct halt_witness){.count = 0};
-    return (struct halt_witness){count, height, report->heard_ms - since_ms};
-}
-
-bool witness_proves_halt(const struct agent *agent, int64_t still_ms)
-{
-    const struct agent_witnesses *all = &agent->witnesses;
-    const struct halt_facts facts = {
-        .own_height = agent->guard.progress.height,
-        .member_height = witness_is_fresh(&all->members) ? all->members.height : 0,
-        .others = describe_witness(agent, &all->others, 1, all->others.height),
-        .peers =
-            describe_witness(agent, &all->outside, all->outside_count, all->outside.height - 1),
-        .still_ms = still_ms};
-    return halt_is_proven(&facts);
 }

@@ -10,8 +10,8 @@
  * config.toml that the agent has seen with the same contents before the start.
  *
  * A node whose process the agent cannot see, as from a different container, is not compared. */
-#ifndef STAGGER_NODE_GUARD_LOADED_H
-#define STAGGER_NODE_GUARD_LOADED_H
+#ifndef STAGGER_NODE_STATE_LOADED_H
+#define STAGGER_NODE_STATE_LOADED_H
 
 #include "node/base/identity.h"
 #include "node/settings/settings.h"
@@ -48,7 +48,7 @@ struct loaded {
     struct loaded_config config;
     uint64_t stamp;  /* of the settings files, when `on_disk` was read */
     int64_t read_ms; /* of that; zclock_mono() */
-    int64_t searched_ms;
+    int64_t searched_ms, polled_ms;
     bool has_read_record;
 };
 

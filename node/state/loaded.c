@@ -1,5 +1,5 @@
 /* Remembers what the node's process has loaded, and reads what it would load now (loaded.h). */
-#include "node/guard/loaded.h"
+#include "node/state/loaded.h"
 
 #include <czmq.h>
 #include <fcntl.h>

@@ -1,0 +1,397 @@
+/* Tells stories of a node as tables of moves and expected stages, and compares the vitals' tables
+ * with coord/VITALS.md. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "coord/vitals_internal.h"
+#include "coord/vitals_judge.h"
+#include "tests/coord/vitals_world.h"
+
+static constexpr size_t PAGE_MAX = 16384;
+static constexpr size_t ROW_MAX = 256;
+
+/* What else is true after a move. */
+enum finding : unsigned {
+    FINE = 0,
+    OUTAGE = 1,
+    HALT = 2,
+    SIGNER_AWAY = 4,
+    FAILURE = 8,
+    CRASHING = 16,
+};
+
+struct row {
+    enum vitals_move move;
+    enum vitals_stage stage;
+    unsigned findings;
+};
+
+static struct vitals_world world;
+
+static unsigned list_findings(const struct vitals *vitals)
+{
+    return (vitals->outage.since_ms != 0 ? OUTAGE : FINE) |
+           (vitals_does_halt_stand(vitals) ? HALT : FINE) |
+           (vitals_is_signer_away(vitals) ? SIGNER_AWAY : FINE) |
+           (vitals_get_failure_kind(vitals) != FAILURE_NONE ? FAILURE : FINE) |
+           (vitals_is_crashing(vitals) ? CRASHING : FINE);
+}
+
+static void play_rows(const struct row *rows, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        vitals_world_play(&world, rows[i].move);
+        if (world.vitals.run.stage != rows[i].stage ||
+            list_findings(&world.vitals) != rows[i].findings)
+            fail_msg("row %zu, %s: the stage is %s, and the findings are %u", i + 1,
+                     vitals_world_name_move(rows[i].move),
+                     vitals_name_stage(world.vitals.run.stage), list_findings(&world.vitals));
+    }
+}
+
+#define PLAY(...)                                                                                  \
+    play_rows((const struct row[]){__VA_ARGS__},                                                   \
+              sizeof(const struct row[]){__VA_ARGS__} / sizeof(struct row))
+
+static void settle(enum vitals_role role, bool may_rest)
+{
+    vitals_world_begin(&world, role, may_rest);
+    vitals_world_settle(&world);
+    assert_int_equal(list_findings(&world.vitals), FINE);
+}
+
+/* --- stages --- */
+
+static void a_restart_passes_each_stage(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_MISSED, VITALS_STOPPED, OUTAGE},
+         {MOVE_START, VITALS_OPENING, OUTAGE}, {MOVE_CLOSED_PORT, VITALS_OPENING, OUTAGE},
+         {MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE}, {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_SIGNED, VITALS_FOLLOWING, FINE}, {MOVE_TIMEOUT, VITALS_UNANSWERED, FINE},
+         {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, FINE});
+}
+
+static void a_start_has_a_limit_that_repeating_it_does_not_renew(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE});
+    const int64_t end_ms = world.now_ms + vitals_get_limit_ms(&world.vitals, VITALS_START_LIMIT);
+    while (world.now_ms < end_ms) {
+        assert_true(vitals_is_starting(&world.vitals));
+        PLAY({MOVE_START, VITALS_OPENING, OUTAGE});
+    }
+    assert_false(vitals_is_starting(&world.vitals));
+}
+
+static void a_node_is_stuck_only_if_others_continue(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_WAIT, VITALS_FOLLOWING, FINE}, {MOVE_SAME_BLOCK, VITALS_FOLLOWING, FINE},
+         {MOVE_OTHERS_STAND, VITALS_FOLLOWING, HALT}, {MOVE_OTHERS_RISE, VITALS_STUCK, OUTAGE},
+         {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE}, {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+}
+
+static void a_stall_makes_only_a_running_node_unseen(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_STALL, VITALS_UNSEEN, FINE}, {MOVE_SIGNED, VITALS_UNSEEN, FINE},
+         {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, FINE}, {MOVE_EXIT, VITALS_EXITED, OUTAGE},
+         {MOVE_STALL, VITALS_EXITED, OUTAGE});
+}
+
+/* --- runs --- */
+
+static void an_answer_from_before_an_exit_is_dropped(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_ASK, VITALS_FOLLOWING, FINE}, {MOVE_EXIT, VITALS_EXITED, OUTAGE},
+         {MOVE_LATE_ANSWER, VITALS_EXITED, OUTAGE}, {MOVE_SUPERVISOR_START, VITALS_OPENING, OUTAGE},
+         {MOVE_LATE_ANSWER, VITALS_OPENING, OUTAGE});
+}
+
+static void a_node_that_answers_after_its_end_is_a_new_run(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    const uint64_t number = world.vitals.run.number;
+    PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE});
+    assert_int_equal(world.vitals.run.number, number + 1);
+    assert_int_equal(world.vitals.run.origin, VITALS_INFERRED);
+}
+
+static void an_earlier_runs_log_counts_until_the_next_answers(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_COMPLAINT, VITALS_EXITED, OUTAGE | SIGNER_AWAY},
+         {MOVE_PANIC, VITALS_EXITED, OUTAGE | SIGNER_AWAY | FAILURE},
+         {MOVE_START, VITALS_OPENING, OUTAGE | SIGNER_AWAY | FAILURE},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE});
+}
+
+static void only_a_block_ends_a_series_of_exits(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_SUPERVISOR_START, VITALS_OPENING, OUTAGE},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE}, {MOVE_EXIT, VITALS_EXITED, OUTAGE | CRASHING},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE | CRASHING},
+         {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE});
+}
+
+/* --- evidence --- */
+
+static void a_vote_from_before_the_exit_ends_no_outage(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_SIGNED, VITALS_EXITED, OUTAGE},
+         {MOVE_AGENT_RESTART, VITALS_UNSEEN, OUTAGE}, {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+}
+
+static void a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_WAIT, VITALS_EXITED, OUTAGE},
+         {MOVE_OTHERS_STAND, VITALS_EXITED, OUTAGE | HALT},
+         {MOVE_START, VITALS_OPENING, OUTAGE | HALT}, {MOVE_WAIT, VITALS_OPENING, OUTAGE | HALT},
+         {MOVE_WAIT, VITALS_OPENING, OUTAGE | HALT},
+         {MOVE_AGENT_RESTART, VITALS_UNSEEN, OUTAGE | HALT},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE | HALT},
+         {MOVE_VOTE_IN_HALT, VITALS_FOLLOWING, HALT}, {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+}
+
+static void on_a_resting_chain_the_others_have_to_be_asked(void **)
+{
+    settle(VITALS_VALIDATOR, true);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE}, {MOVE_WAIT, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE}, {MOVE_WAIT, VITALS_FOLLOWING, FINE},
+         {MOVE_COMPLAINT, VITALS_FOLLOWING, OUTAGE | SIGNER_AWAY},
+         {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE | SIGNER_AWAY});
+}
+
+static void without_its_own_signature_a_node_needs_a_block_in_sync(void **)
+{
+    for (enum vitals_role role = VITALS_SHARES_SIGNER; role <= VITALS_FOLLOWER; role++) {
+        settle(role, false);
+        PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_MISSED, VITALS_EXITED, OUTAGE},
+             {role == VITALS_SHARES_SIGNER ? MOVE_SIGNED : MOVE_MISSED, VITALS_EXITED, OUTAGE},
+             {MOVE_START, VITALS_OPENING, OUTAGE}, {MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE},
+             {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, FINE});
+    }
+}
+
+static void evidence_is_late_after_two_misses_or_three_blocks(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_SIGNED, VITALS_FOLLOWING, FINE}, {MOVE_MISSED, VITALS_FOLLOWING, FINE});
+    assert_false(vitals_is_evidence_late(&world.vitals));
+    PLAY({MOVE_MISSED, VITALS_FOLLOWING, FINE});
+    assert_true(vitals_is_evidence_late(&world.vitals));
+    PLAY({MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+    for (int i = 0; i < 6; i++) {
+        assert_false(vitals_is_evidence_late(&world.vitals));
+        PLAY({MOVE_NONE, VITALS_FOLLOWING, FINE});
+    }
+    assert_true(vitals_is_evidence_late(&world.vitals));
+}
+
+/* --- what decisions get --- */
+
+static void health_follows_the_run(void **)
+{
+    static const struct {
+        enum vitals_move move;
+        enum health_state state;
+    } rows[] = {{MOVE_SIGNED, HEALTH_WORKS},      {MOVE_TIMEOUT, HEALTH_WORKS},
+                {MOVE_EXIT, HEALTH_UNHEARD},      {MOVE_WAIT, HEALTH_BROKEN},
+                {MOVE_START, HEALTH_BROKEN},      {MOVE_WAIT, HEALTH_BROKEN},
+                {MOVE_NEXT_BLOCK, HEALTH_SILENT}, {MOVE_SIGNED, HEALTH_WORKS},
+                {MOVE_COMPLAINT, HEALTH_BROKEN},  {MOVE_NEXT_BLOCK, HEALTH_WORKS},
+                {MOVE_PANIC, HEALTH_BROKEN}};
+    settle(VITALS_VALIDATOR, false);
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        vitals_world_play(&world, rows[i].move);
+        if (vitals_judge_health(&world.vitals, (struct health_facts){}).state != rows[i].state)
+            fail_msg("row %zu", i + 1);
+    }
+}
+
+static struct node_health judge_health(bool is_halt_planned)
+{
+    return vitals_judge_health(&world.vitals,
+                               (struct health_facts){.is_halt_planned = is_halt_planned});
+}
+
+static void a_planned_halt_excuses_a_failure_but_no_lost_signer(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    vitals_world_play(&world, MOVE_PANIC);
+    assert_int_equal(judge_health(true).state, HEALTH_HALTED);
+    assert_true(health_is_ready(judge_health(true)));
+    vitals_world_play(&world, MOVE_COMPLAINT);
+    assert_int_equal(judge_health(true).state, HEALTH_BROKEN);
+}
+
+static void a_node_without_peers_runs_but_is_not_ready(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    world.facts.needs_peers = true;
+    vitals_step(&world.vitals,
+                &(struct vitals_event){.kind = VITALS_PEER_COUNT,
+                                       .now_ms = world.now_ms,
+                                       .now = world.vitals.now,
+                                       .question.mark = vitals_mark_question(&world.vitals)});
+    for (int i = 0; i < 5; i++) {
+        assert_true(health_is_ready(judge_health(false)));
+        vitals_world_play(&world, MOVE_WAIT);
+    }
+    assert_false(health_is_ready(judge_health(false)));
+    assert_true(health_is_running(judge_health(false)));
+    vitals_world_play(&world, MOVE_SIGNED);
+    vitals_world_play(&world, MOVE_NEXT_BLOCK);
+    assert_true(health_is_ready(judge_health(false)));
+}
+
+static void a_node_is_in_sync_only_after_a_recent_block(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    assert_true(vitals_is_node_in_sync(&world.vitals));
+    vitals_world_play(&world, MOVE_OLD_BLOCK);
+    assert_false(vitals_is_node_in_sync(&world.vitals));
+    vitals_world_play(&world, MOVE_NEXT_BLOCK);
+    for (int i = 0; i < 10; i++)
+        vitals_world_play(&world, MOVE_WAIT);
+    assert_false(vitals_is_node_in_sync(&world.vitals));
+    world.facts.pace.empty_ms = 600000; /* empty blocks are that rare */
+    vitals_world_play(&world, MOVE_NONE);
+    assert_true(vitals_is_node_in_sync(&world.vitals));
+    world.facts.pace.empty_ms = INT64_MAX; /* the chain makes none */
+    vitals_world_play(&world, MOVE_NONE);
+    assert_false(vitals_is_node_in_sync(&world.vitals));
+}
+
+/* At the level warn, the node does not log that its signer has returned. */
+static void only_a_newer_vote_ends_a_complaint_about_the_signer(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_COMPLAINT, VITALS_FOLLOWING, SIGNER_AWAY},
+         {MOVE_VOTE_IN_HALT, VITALS_FOLLOWING, FINE},
+         {MOVE_COMPLAINT, VITALS_FOLLOWING, SIGNER_AWAY},
+         {MOVE_VOTE_IN_HALT, VITALS_FOLLOWING, OUTAGE | SIGNER_AWAY});
+}
+
+static struct coord_node describe_for_core(enum node_patience patience)
+{
+    return vitals_describe_for_core(
+        &world.vitals, (struct node_state_facts){
+                           .head = world.chain_height, .has_own_key = true, .patience = patience});
+}
+
+static void the_core_gets_the_present_run(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+    struct coord_node node = describe_for_core(PATIENCE_NONE);
+    assert_true(node.known && node.reachable && node.key_matches && !node.catching_up);
+    assert_true(node.lag == 1 && node.new_blocks == 2);
+    PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE});
+    assert_false(describe_for_core(PATIENCE_NONE).reachable);
+    node = describe_for_core(PATIENCE_UNSEEN);
+    assert_true(node.reachable && node.catching_up && !node.key_matches);
+    node = describe_for_core(PATIENCE_SLOW);
+    assert_true(node.reachable && node.catching_up && node.key_matches);
+    node = describe_for_core(PATIENCE_REPAIRED);
+    assert_true(node.reachable && !node.catching_up && node.might_be_repaired);
+    PLAY({MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
+    node = describe_for_core(PATIENCE_NONE);
+    assert_true(node.reachable && node.catching_up && node.new_blocks == 0);
+}
+
+/* --- the page --- */
+
+static void expect_on_page(const char *row)
+{
+    static char page[PAGE_MAX];
+    FILE *in = fopen(STAGGER_SOURCE_DIR "/coord/VITALS.md", "r");
+    assert_true(in && fread(page, 1, sizeof page - 1, in) > 0 && fclose(in) == 0);
+    if (!strstr(page, row))
+        fail_msg("coord/VITALS.md lacks %s", row);
+}
+
+static void the_page_has_each_change_of_stage(void **)
+{
+    static const char *const signs[VITALS_SIGN_COUNT] = {
+        [VITALS_SIGN_START] = "the node is started",
+        [VITALS_SIGN_EXIT] = "it exits",
+        [VITALS_SIGN_STOP] = "it is stopped",
+        [VITALS_SIGN_STALL] = "the agent has stalled",
+        [VITALS_SIGN_NOT_OPEN] = "a run that was started has yet to answer",
+        [VITALS_SIGN_NO_ANSWER] = "any other run gives no answer",
+        [VITALS_SIGN_CATCHES_UP] = "it says that it is catching up",
+        [VITALS_SIGN_KEEPS_UP] = "it says that it is not",
+        [VITALS_SIGN_LEFT_BEHIND] = "it stands still, and others continue"};
+    for (enum vitals_sign sign = 0; sign < VITALS_SIGN_COUNT; sign++) {
+        const enum vitals_stage next = vitals_find_next_stage(VITALS_FOLLOWING, sign);
+        const bool is_any = vitals_find_next_stage(VITALS_EXITED, sign) == next;
+        char row[ROW_MAX];
+        for (enum vitals_stage stage = 0; stage < VITALS_STAGE_COUNT; stage++)
+            assert_int_equal(vitals_find_next_stage(stage, sign),
+                             is_any || stage < VITALS_EXITED ? next : stage);
+        (void)snprintf(row, sizeof row, "| %s | %s | %s |\n", signs[sign],
+                       is_any ? "any" : "any but exited and stopped", vitals_name_stage(next));
+        expect_on_page(row);
+    }
+}
+
+static void the_page_has_each_limit(void **)
+{
+    static const char *const names[VITALS_LIMIT_COUNT] = {[VITALS_START_LIMIT] = "start",
+                                                          [VITALS_LATE_LIMIT] = "late",
+                                                          [VITALS_STILL_LIMIT] = "still",
+                                                          [VITALS_SYNC_LIMIT] = "sync",
+                                                          [VITALS_STATE_SYNC_LIMIT] = "state sync",
+                                                          [VITALS_BROKEN_LIMIT] = "broken",
+                                                          [VITALS_DOWN_LIMIT] = "down"};
+    constexpr int64_t LONG_BLOCK_MS = 86'400'000;
+    const struct vitals fast = {}, slow = {.facts.pace.busy_ms = LONG_BLOCK_MS};
+    for (enum vitals_limit limit = 0; limit < VITALS_LIMIT_COUNT; limit++) {
+        char row[ROW_MAX];
+        (void)snprintf(row, sizeof row, "| %s | %d | %d |", names[limit],
+                       (int)(vitals_get_limit_ms(&fast, limit) / 1000),
+                       (int)(vitals_get_limit_ms(&slow, limit) / LONG_BLOCK_MS));
+        expect_on_page(row);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_restart_passes_each_stage),
+        cmocka_unit_test(a_start_has_a_limit_that_repeating_it_does_not_renew),
+        cmocka_unit_test(a_node_is_stuck_only_if_others_continue),
+        cmocka_unit_test(a_stall_makes_only_a_running_node_unseen),
+        cmocka_unit_test(an_answer_from_before_an_exit_is_dropped),
+        cmocka_unit_test(a_node_that_answers_after_its_end_is_a_new_run),
+        cmocka_unit_test(an_earlier_runs_log_counts_until_the_next_answers),
+        cmocka_unit_test(only_a_block_ends_a_series_of_exits),
+        cmocka_unit_test(a_vote_from_before_the_exit_ends_no_outage),
+        cmocka_unit_test(a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt),
+        cmocka_unit_test(on_a_resting_chain_the_others_have_to_be_asked),
+        cmocka_unit_test(without_its_own_signature_a_node_needs_a_block_in_sync),
+        cmocka_unit_test(evidence_is_late_after_two_misses_or_three_blocks),
+        cmocka_unit_test(health_follows_the_run),
+        cmocka_unit_test(a_planned_halt_excuses_a_failure_but_no_lost_signer),
+        cmocka_unit_test(a_node_without_peers_runs_but_is_not_ready),
+        cmocka_unit_test(a_node_is_in_sync_only_after_a_recent_block),
+        cmocka_unit_test(only_a_newer_vote_ends_a_complaint_about_the_signer),
+        cmocka_unit_test(the_core_gets_the_present_run),
+        cmocka_unit_test(the_page_has_each_change_of_stage),
+        cmocka_unit_test(the_page_has_each_limit),
+    };
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
+}
