@@ -92,8 +92,8 @@ static void check_send(struct fuzz *f, const struct coord_memory *before,
     f->open = m->flight;
 }
 
-/* M4: of a stop that this step decides on, not of one that is done again. A node that is down and
- * silent may be in the set. So may one that has left in this turn and does not sign again, since a
+/* M4: of a stop that this step decides on, not of one that is done again. A silent validator may be in
+ * the set if its node is down or is restarted. So may one that has left in this turn and does not sign again, since a
  * new request starts at once then. Signatures up to its leaving do not count, nor any while it is
  * down for work (PROTOCOL.md). If no pause dates the work, they count only from a node in step. */
 static void check_stop(const struct fuzz *f, const struct coord_memory *before)
@@ -101,7 +101,8 @@ static void check_stop(const struct fuzz *f, const struct coord_memory *before)
     constexpr uint64_t LEAVING_BLOCKS = 3;
     if (f->config.chain == CHAIN_OPEN) /* it stays in the set */
         return;
-    if (before->step == STEP_STOP || (!f->core.node.reachable && !view_live(f->view, US)))
+    bool is_repair = !f->core.node.reachable || f->core.memory.errand == ERRAND_REBOOT;
+    if (before->step == STEP_STOP || (is_repair && !view_live(f->view, US)))
         return;
     bool has_left = before->state >= COORD_OFFLINE && before->state <= COORD_SETTLING;
     bool signs = view_pulse(f->view, f->core.head) && view_signed(f->view, US, f->core.head) &&
