@@ -6,6 +6,7 @@ from enum import Enum, auto
 from typing import Any
 
 FOREVER = float("inf")
+HALT_PANIC = "the application has halted"  # of a node whose settings end it at a height
 FORCED_STOP_S = 3  # between `reboot --now` and the signal to the node
 HALTING_NODES = (4, 5, 6)  # the other validators that are killed to halt the chain
 SigningState = tuple[int, int, int]  # height, round, step

@@ -16,7 +16,7 @@ import re
 from collections.abc import Awaitable, Callable
 from pathlib import Path
 
-from ..history import MISSING_STATE, Actor, Event, Mark, Run, Version, is_whole
+from ..history import HALT_PANIC, MISSING_STATE, Actor, Event, Mark, Run, Version, is_whole
 from ..machine.clock import Clock, now
 from ..machine.processes import Processes, is_alive
 from ..machine.puppets import Puppet
@@ -255,7 +255,7 @@ class Node:
             pulse(self.nodes.stopping)
         elif line.startswith("!ended"):
             if line != "!ended 0":  # otherwise the SIGTERM has reached the child too
-                self.panic(Panic("the application has halted"), quietly=True)
+                self.panic(Panic(HALT_PANIC), quietly=True)
         elif line.startswith("!"):
             self.answers.put_nowait(line)
         elif is_alive(self.puppet.pid):

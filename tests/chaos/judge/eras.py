@@ -3,7 +3,7 @@ execute the upgrade."""
 
 from itertools import pairwise
 
-from ..history import FOREVER, Actor, Event, History, Run
+from ..history import FOREVER, HALT_PANIC, Actor, Event, History, Run
 from ..network import UPGRADE_NAME
 from .excuses import excuse
 from .facts import Violation, Violations, find_event, list_earlier_runs
@@ -19,8 +19,11 @@ def is_new(run: Run) -> bool:
 def has_crossed_height(history: History, run: Run, height: int) -> bool:
     """Returns whether this is a new version on data that the old one, or a snapshot, has brought to
     the height. The stand-in also syncs across the height with a new version, which a real node
-    refuses, and an old one that was not armed runs on; a change is then a patch."""
+    refuses, and an old one that was not armed runs on; a change is then a patch. So it is
+    while the settings still halt every version there."""
     mark = run.marks["application.db"]
+    if run.panic == HALT_PANIC:
+        return False
     if not is_new(run) or not mark or run.at < find_event(history, Event.UPGRADE_HEIGHT_REACHED):
         return False
     if not mark.writer:
