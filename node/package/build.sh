@@ -22,7 +22,8 @@ cmake_programs=$cmake_folder/cmake/data/bin
 # Installs the lock's CMake, since its version can show in the packages' bytes, and Debian 12's own is too old.
 install_cmake() {
     [ ! -d "$cmake_folder" ] || return 0
-    python3 -m pip install --quiet --root-user-action=ignore --upgrade --only-binary :all: --target "$cmake_folder.part" "cmake==$cmake_version"
+    # The pip of Ubuntu 22.04 refuses this setting as an option.
+    PIP_ROOT_USER_ACTION=ignore python3 -m pip install --quiet --upgrade --only-binary :all: --target "$cmake_folder.part" "cmake==$cmake_version"
     mv "$cmake_folder.part" "$cmake_folder"
 }
 
@@ -70,6 +71,10 @@ choose_preset() {
 }
 
 [ $# -gt 0 ] || set -- "$(uname -m)"
+if ! python3 -c 'import sys; sys.exit(sys.version_info < (3, 10))'; then
+    echo "build.sh needs Python 3.10 or later as python3. Install that, or build on a newer host." >&2
+    exit 1
+fi
 # Both come through pip, which the Debian 12 of its own does not have.
 for architecture; do
     choose_preset "$architecture"

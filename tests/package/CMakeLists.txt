@@ -13,6 +13,7 @@ else() # these read the package, which has no sanitizers in any case
 endif()
 
 stagger_pytest(test_compared unit 60 test_compared.py)
+stagger_pytest(test_build_script command 60 test_build_script.py)
 stagger_pytest(test_removal command 60 test_removal.py)
 stagger_pytest(test_first_build command 60 test_first_build.py ONLY test_few_lines_come_before_the_story test_the_page_of_an_earlier_run_is_not_named
     test_a_step_that_fails_shows_its_error test_a_terminal_gets_one_line_of_progress)
