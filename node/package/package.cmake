@@ -67,6 +67,7 @@ set(pages
     README.md
     coord/UPGRADE.md
     coord/DIAGNOSIS.md
+    coord/FILES.md
     coord/VITALS.md
     coord/GROUP.md
     coord/HOST.md
@@ -92,6 +93,7 @@ set(pages
     node/guide/FLEET.md
     node/guide/GENESIS.md
     node/guide/HISTORY.md
+    node/guide/HOSTS.md
     node/guide/INSTALL.md
     node/guide/JSON.md
     node/guide/KEYS.md
@@ -110,6 +112,7 @@ set(pages
     node/guide/SETTINGS.md
     node/guide/SYSTEMD.md
     node/guide/TESTED.md
+    node/guide/TUTORIAL.md
     node/guide/UPGRADE.md
     node/guide/WEB.md
     node/guide/fleet.png

@@ -1,4 +1,4 @@
-"""Types the README's six tasks as they are printed, on the devnet of INSTALL.md and on one of
+"""Types the README's six tasks as they are printed, on the devnet of TUTORIAL.md and on one of
 KIRA."""
 
 import json
@@ -13,6 +13,7 @@ from pathlib import Path
 from tests.cli.test_docs import find_code_blocks, read_section
 from tests.support.net import STAGGER, claim_ports
 
+TUTORIAL = "node/guide/TUTORIAL.md"
 WHEN_READY = 'until stagger status | grep "in the set and signing"; do sleep 0.3; done'
 ENDING = "trap 'kill $agent; wait $agent; stagger devnet stop --dir .' EXIT"
 TASK_MAX_S = 90
@@ -20,7 +21,7 @@ TASK_MAX_S = 90
 
 def list_halt_lines(chain):
     """Returns the commands of the tutorial's halt, and waits for what its text promises."""
-    vote, supply, others = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try a halt"))
+    vote, supply, others = find_code_blocks(read_section(TUTORIAL, "## Try a halt"))
     if chain == "kira":
         vote, supply = find_code_blocks(read_section("sim/DEVNET.md", "## A halt on KIRA"))
     wait = "n=0; until stagger {} | grep '{}'; do test $((n += 1)) -lt 600; sleep 1; done".format
@@ -37,7 +38,7 @@ def list_halt_lines(chain):
 
 
 def type_tasks(folder, chain, more=()):
-    (start,) = find_code_blocks(read_section("node/guide/INSTALL.md", "## Try it without a node"))
+    (start,) = find_code_blocks(read_section(TUTORIAL, "## Try it without a node"))
     if chain == "kira":
         start = start.replace("--chain cosmos", "--chain kira")
         start = start.replace("stagger setup", "stagger setup --import node/0/account.key")

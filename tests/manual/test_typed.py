@@ -25,18 +25,15 @@ TASK_PAGES = [
     "README.md",
     "CONTRIBUTING.md",
     "node/guide/README.md",
-    "node/guide/OPERATOR.md",
     *(
         f"node/guide/{name}"
-        for name in re.findall(
-            r"\((\w+\.md)\)", INDEX[INDEX.index("## Tasks") : INDEX.index("## Problems")]
-        )
+        for name in sorted(set(re.findall(r"\((\w+\.md)\)", INDEX.partition("## Reference")[0])))
     ),
 ]
 TYPISTS = {
     "tests/agent/test_prometheus.py": ("node/guide/WEB.md", ["### Silence an alert"]),
     "tests/agent/test_six_tasks.py": (
-        "node/guide/INSTALL.md",
+        "node/guide/TUTORIAL.md",
         ["## Try it without a node", "## Try a halt"],
     ),
     "tests/agent/test_validator_move.py": (

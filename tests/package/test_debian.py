@@ -69,13 +69,8 @@ class Debian(unittest.TestCase):
             root.run("id", "stagger", status=1)
 
     def test_what_an_agent_wrote_goes(self):
-        """A purge removes every file of agent.dir that the manual lists, unless a bar is up."""
-        table = (
-            (SOURCE / "node/guide/AGENT.md")
-            .read_text()
-            .partition("## Files in `agent.dir`")[2]
-            .partition("\n## ")[0]
-        )
+        """A purge removes every file of agent.dir that FILES.md lists, unless a bar is up."""
+        table = (SOURCE / "coord/FILES.md").read_text()
         names = [
             name.replace("*", "1")
             for row in re.findall(r"^\|(`.*?)\|", table, re.MULTILINE)
