@@ -110,6 +110,7 @@ set(pages
     node/guide/SCRIPTS.md
     node/guide/SECURITY.md
     node/guide/SETTINGS.md
+    node/guide/SIGNERS.md
     node/guide/SYSTEMD.md
     node/guide/TESTED.md
     node/guide/TUTORIAL.md

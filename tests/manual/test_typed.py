@@ -21,6 +21,8 @@ from tests.cli.test_docs import read_section
 from tests.manual.transcripts import GUIDE, PAGES, list_commands
 
 INDEX = (GUIDE / "README.md").read_text()
+# The commands of these pages need a container, a unit or a script of the operator's.
+DRIVER_PAGES = {"DOCKER.md", "SYSTEMD.md", "SCRIPTS.md"}
 TASK_PAGES = [
     "README.md",
     "CONTRIBUTING.md",
@@ -28,6 +30,7 @@ TASK_PAGES = [
     *(
         f"node/guide/{name}"
         for name in sorted(set(re.findall(r"\((\w+\.md)\)", INDEX.partition("## Reference")[0])))
+        if name not in DRIVER_PAGES
     ),
 ]
 TYPISTS = {
