@@ -157,10 +157,14 @@ bool takeover_begins_stop(enum takeover_goal goal, const struct takeover_facts *
     if (goal == TAKEOVER_TO_UNIT)
         return facts->runs_by_agent && facts->unit_count == 1 &&
                !takeover_is_end(takeover_choose_step(goal, facts));
-    bool has_barred_unit = false;
-    for (uint32_t i = 0; i < facts->unit_count; i++)
-        has_barred_unit |= facts->units[i].is_active && facts->units[i].bar != TAKEOVER_UNBARRED;
-    return facts->runs_otherwise && !has_barred_unit;
+    /* An active unit is stopped even if no process of it was recognised as the node. */
+    bool stops_node = facts->runs_otherwise;
+    for (uint32_t i = 0; i < facts->unit_count; i++) {
+        if (facts->units[i].is_active && facts->units[i].bar != TAKEOVER_UNBARRED)
+            return false;
+        stops_node |= facts->units[i].is_active && !facts->runs_by_agent;
+    }
+    return stops_node;
 }
 
 static enum takeover_outcome judge_node(const struct takeover_past *past,

@@ -499,7 +499,7 @@ bool setup_check_chain_can_spare(struct setup *setup, struct fault *fault)
     const struct host_node *node = setup->node;
     struct takeover takeover = {.settings = setup->after};
     struct fault unused;
-    if (setup->host.root_fd >= 0 || !node || !node->runs ||
+    if (setup->host.root_fd >= 0 || !node || (!node->runs && !*node->unit) ||
         node->by_agent == runtime_driver(setup->after)->is_parent || was_interrupted(setup))
         return true;
     (void)open_session(&takeover, &unused); /* without one, the chain is not known */

@@ -173,6 +173,25 @@ static void test_outcomes(void **state)
     }
 }
 
+static void test_the_chain_is_asked_before_each_first_stop(void **state)
+{
+    (void)state;
+    for (uint32_t number = 0; number < STATES; number++) {
+        struct takeover_facts facts = make_state(number);
+        if (facts.units[0].bar != TAKEOVER_UNBARRED)
+            continue;
+        const bool is_asked = takeover_begins_stop(TAKEOVER_TO_AGENT, &facts);
+        bool stops_node = false;
+        struct takeover_step step;
+        while (!takeover_is_end(step = takeover_choose_step(TAKEOVER_TO_AGENT, &facts))) {
+            stops_node |= step.kind == TAKEOVER_STOP_OTHER_NODE ||
+                          (step.kind == TAKEOVER_STOP_UNIT && !facts.runs_by_agent);
+            takeover_foresee_step(&facts, step);
+        }
+        assert_int_equal(is_asked, stops_node);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +199,7 @@ int main(void)
         cmocka_unit_test(test_each_way_back_leaves_only_the_unit_or_changes_nothing),
         cmocka_unit_test(test_the_node_is_down_for_one_step_only),
         cmocka_unit_test(test_a_transient_unit_is_stopped_and_gets_no_bar),
+        cmocka_unit_test(test_the_chain_is_asked_before_each_first_stop),
         cmocka_unit_test(test_outcomes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
