@@ -8,7 +8,7 @@
  * monikers in it, so in every format they are plain text: never markup, a mention or a separate
  * line.
  *
- *     webhook     stagger's own JSON (MESSAGES.md), signed with HMAC-SHA256
+ *     webhook     stagger's own JSON (ALERTS.md), signed with HMAC-SHA256
  *     slack       {"text"}: & < > escaped, formatting off
  *     discord     {"content"}: a code block, in which nothing is markup; nobody may be mentioned
  *     matrix      m.text without a formatted body; nobody is mentioned

@@ -82,6 +82,7 @@ set(pages
     node/genesis/rules/customgov.2-properties.jq
     node/genesis/rules/definitions.jq
     node/guide/AGENT.md
+    node/guide/ALERTS.md
     node/guide/BACKUPS.md
     node/guide/BINARIES.md
     node/guide/CODES.md
@@ -142,6 +143,7 @@ set(pages
     tests/chaos/table/README.md
     tests/model/README.md
     tests/real/README.md
+    tests/real/RESULTS.md
 )
 foreach(page IN LISTS pages)
     cmake_path(GET page PARENT_PATH folder)

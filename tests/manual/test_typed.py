@@ -99,7 +99,6 @@ NOT_TYPED = {
     "it needs a failed switch, in which tests/real/outlook.py types it": [
         "stagger upgrade go --accept-loss"
     ],
-    "it needs the operator's own program": ["printf %s $body"],
 }
 EXCUSED = tuple(start for starts in NOT_TYPED.values() for start in starts)
 FILE_TYPES = {"ini", "json", "nginx", "toml", "yaml"}

@@ -102,7 +102,7 @@ static void write_codes_page(FILE *out)
     fputs(
         "# The codes of problems\n\n"
         "Each problem in [`status --json`](JSON.md#this-validator) and in an "
-        "[alert](MESSAGES.md#your-own-webhook) has\none of these codes. Match the code in your "
+        "[alert](ALERTS.md#your-own-webhook) has\none of these codes. Match the code in your "
         "scripts, since the wording can change. An alert that repeats\na problem for the receivers "
         "of `signing` or `halted` has that kind, and the problem's own code.\n\n"
         "|code|kind|headline|\n|---|---|---|\n",

@@ -10,7 +10,7 @@ PROCESSORS, in quarters of a processor.
 Each result is kept in build/dev/results.jsonl as soon as it is known. It counts in every preset,
 for as long as only pages change. A test that has passed is not repeated, and one that has failed or
 was skipped is. If it passes then, the table still shows why it had failed. A test that has left out
-one of its cases counts as skipped. The rows of TESTED.md whose tests have passed get this version.
+one of its cases counts as skipped. The rows of RESULTS.md whose tests have passed get this version.
 
 Exit status 0: no test's latest result is a failure. In the preset `gate`, no test was skipped
 either, other than dcld's while $STAGGER_DCLD is not set.

@@ -1,9 +1,9 @@
-"""Writes the versions of node/guide/TESTED.md from the results of tests."""
+"""Writes the versions of tests/real/RESULTS.md from the results of tests."""
 
 import re
 from collections.abc import Set as AbstractSet
 
-PAGE = "node/guide/TESTED.md"
+PAGE = "tests/real/RESULTS.md"
 # A row that was run for real ends with its version and its evidence, which names the tests.
 ROW = re.compile(r"(?m)^(\|.*\|\*\*run for real\*\*\|)[^|]*\|([^|]*)\|$")
 TEST = re.compile(r"`((?:real|host)_[\w.]+)`")
