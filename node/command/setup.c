@@ -645,8 +645,8 @@ static const struct command_option options[] = {
     {"node-home", "DIR", "home of the node, if this host has several",
      offsetof(struct setup, node_home), .take = take_filled},
     {"import", "FILE",
-     "mnemonic or private key of the validator's account, to be stored encrypted; - is standard "
-     "input",
+     "mnemonic or private key of the validator's account, to be stored encrypted; delete FILE "
+     "afterwards; - is standard input",
      offsetof(struct setup, import), .take = take_filled},
     {"user", "NAME",
      "the user that runs the agent; default stagger, or the node's user if the agent "

@@ -90,7 +90,7 @@ class Values(RunCase):
             f"[gossip]\nseeds = {SEED}@tcp://a:1, {SEED[2:]}@tcp://b:1":
                 ("agent.conf:4: gossip.seeds: ", "number 2", "64 hex digits"),
             f"[gossip]\nseeds = {SEED}@tcp://a": ("agent.conf:4: gossip.seeds: ", "number 1"),
-            "[gossip]\nproxy = tor": ("agent.conf:4: gossip.proxy: ", "127.0.0.1:9050"),
+            "[gossip]\nproxy = tor": ("agent.conf:4: gossip.proxy: ", "HOST:PORT"),
             "[gossip]\nproxy = tor:0": ("agent.conf:4: gossip.proxy: ",),
             "[gossip]\noff = maybe": ("agent.conf:4: gossip.off: ", "yes or no"),
             "[runtime]\ndriver = dockr": ("agent.conf:4: runtime.driver: ", "did you mean 'docker'?"),
