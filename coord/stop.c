@@ -12,7 +12,7 @@ enum cell : char {
 };
 
 /* Each row has a cell for each obstacle, with a blank between two. "The limits of force" in
- * node/guide/PROBLEMS.md says the same in words, and test_stop compares the two.
+ * node/guide/FORCE.md says the same in words, and test_stop compares the two.
  *
  *                                key in doubt
  *                                | migrates

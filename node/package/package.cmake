@@ -92,6 +92,7 @@ set(pages
     node/guide/DCL.md
     node/guide/DOCKER.md
     node/guide/FLEET.md
+    node/guide/FORCE.md
     node/guide/GENESIS.md
     node/guide/HISTORY.md
     node/guide/HOSTS.md

@@ -76,7 +76,7 @@ static void the_manual_has_each_cell(void **state)
     (void)state;
     static char page[PAGE_MAX];
     char row[4 * CELL_MAX];
-    FILE *in = fopen(STAGGER_SOURCE_DIR "/node/guide/PROBLEMS.md", "r");
+    FILE *in = fopen(STAGGER_SOURCE_DIR "/node/guide/FORCE.md", "r");
     assert_true(in && fread(page, 1, sizeof page - 1, in) > 0 && fclose(in) == 0);
     for (enum stop_cause cause = 0; cause < STOP_CAUSE_COUNT; cause++) {
         FILE *out = fmemopen(row, sizeof row, "w");
@@ -84,7 +84,7 @@ static void the_manual_has_each_cell(void **state)
         print_row(out, cause);
         assert_int_equal(fclose(out), 0);
         if (!strstr(page, row))
-            fail_msg("node/guide/PROBLEMS.md lacks the row%s", row);
+            fail_msg("node/guide/FORCE.md lacks the row%s", row);
     }
     for (enum stop_obstacle obstacle = 0; obstacle < STOP_OBSTACLE_COUNT; obstacle++) {
         (void)snprintf(row, sizeof row, "\n|%s|", obstacles[obstacle]);
