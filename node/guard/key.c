@@ -260,7 +260,7 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
         key->is_path_new = false;
     }
     key_take_reading(&key->history, reading);
-    key_follow_joining(agent, reading);
+    key_follow_joining(agent);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {
         key->is_unused_file_accepted = false;

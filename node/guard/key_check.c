@@ -6,6 +6,7 @@
  * Only the debt is stored. The setting is in config.toml for as long as the check is due and the
  * node can be started, so that it also holds for the starts of systemd and Docker, and for a boot.
  * Each poll compares the file with that. */
+#include <string.h>
 #include <sys/stat.h>
 
 #include "node/guard/key_internal.h"
@@ -14,9 +15,11 @@
 #include "node/home/signer_check.h"
 #include "node/state/pace.h"
 #include "node/vitals/writer.h"
+#include "proto/base/encoding.h"
 
-/* A node says that it has caught up just before its check, so that has to last. */
-#define IN_SYNC_MS 3000
+/* A node says that it has caught up before it replays its WAL and makes its check. So without a
+ * further block, that has to last. */
+#define IN_SYNC_MS 30000
 
 /* --- the debt --- */
 
@@ -195,18 +198,29 @@ void key_take_check_answer(struct agent *agent, const struct key_reading *readin
         writer_ask_peers(agent);
 }
 
-void key_follow_joining(struct agent *agent, const struct key_reading *reading)
+/* Returns whether the node's latest answer is a status with its key. The block that stands in for a
+ * status that has failed does not tell whether the node is catching up. */
+static bool has_node_shown_key(const struct agent *agent)
+{
+    char address[sizeof agent->guard.key.address];
+    hex_encode_upper(agent->vitals.run.answer.address, ADDRESS_SIZE, address);
+    return agent->vitals.run.answers && strcmp(address, agent->guard.key.address) == 0 &&
+           !key_is_answer_foreign(agent);
+}
+
+void key_follow_joining(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
-    uint64_t falls = agent->runtime ? runtime_falls(agent->runtime) : 0;
-    if (!guard_owes_key_check(agent) || reading->node == KEY_NODE_SILENT)
+    const struct vitals_run *run = &agent->vitals.run;
+    if (!guard_owes_key_check(agent) || !has_node_shown_key(agent))
         return;
-    if (reading->node != KEY_NODE_VOTING)
+    if (run->answer.is_catching_up)
         check->in_sync = (struct key_check_sync){};
-    else if (check->in_sync.at_ms == 0 || check->in_sync.falls != falls)
-        check->in_sync = (struct key_check_sync){reading->at_ms, reading->height, falls};
-    else if (reading->height > check->in_sync.height ||
-             reading->at_ms - check->in_sync.at_ms >= IN_SYNC_MS)
+    else if (check->in_sync.run != run->number)
+        check->in_sync =
+            (struct key_check_sync){run->answered_ms, run->answer.block.height, run->number};
+    else if (run->answer.block.height > check->in_sync.height ||
+             run->answered_ms - check->in_sync.at_ms >= IN_SYNC_MS)
         check->facts.has_joined = true;
 }
 

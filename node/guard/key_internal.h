@@ -50,8 +50,8 @@ void key_restart_check(struct agent *agent);
 bool key_check_needs_answers(const struct agent *agent);
 /* Takes a reading for which the node was asked after `at_ms`. */
 void key_take_check_answer(struct agent *agent, const struct key_reading *reading);
-/* Takes any reading, to see when the node has joined consensus. */
-void key_follow_joining(struct agent *agent, const struct key_reading *reading);
+/* Looks whether the node has joined consensus. */
+void key_follow_joining(struct agent *agent);
 
 /* --- key_blind.c --- */
 

@@ -142,10 +142,11 @@ struct key_check_debt {
     struct instant exited_at;
 };
 
-/* The first reading of a node that does not catch up, and its exits by then. */
+/* The first answer of a run of the node that does not catch up. */
 struct key_check_sync {
-    int64_t at_ms; /* 0: there is none */
-    uint64_t height, falls;
+    int64_t at_ms;
+    uint64_t height;
+    uint64_t run; /* 0: there is none */
 };
 
 /* The node's own check for a second signer (guard/key_check.c). */

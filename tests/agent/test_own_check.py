@@ -285,6 +285,32 @@ class QuietLog(Case):
         self.world.until(lambda: self.world.head(1) > head + 3, "the chain continues")
 
 
+class FailingStatus(Case):
+    """A proxy stands before the node, and can pass on everything but its status."""
+
+    def choose_settings(self):
+        self.hides_status = False
+        proxy = self.enterContext(Proxy(self.net.urls[0], {"status": self.answer_status}))
+        return super().choose_settings() | {"chain.node": proxy.here}
+
+    def answer_status(self, _, answer):
+        if self.hides_status:
+            raise RpcError("", -32601, "Method not found")
+        return answer
+
+    def test_blocks_without_a_status_do_not_end_the_check(self):
+        def show_only_blocks_and_restart():
+            self.hides_status = True
+            first = read_signed_height(self.home)
+            for height in range(first, first + 4):
+                self.write_peers(str(height))
+                self.net.next_blocks(AFTER_BLOCKS, 1)
+            self.hides_status = False
+            self.restart_node()
+
+        self.expect_bar_next_to_spare(show_only_blocks_and_restart)
+
+
 class Sources(Case):
     """chain.others has two nodes, which can get stuck."""
 
