@@ -35,6 +35,9 @@
 #define KEY_CHECK_BLOCKS 8
 #define KEY_CHECK_AFTER_MS 60000
 #define KEY_CHECK_EXITS_MAX 3
+/* A maintenance that a boot ends owes the check only after so long. An operator whose host does not
+ * come back starts his spare. */
+#define KEY_CHECK_REBOOT_MS 300000
 
 struct key_check_block {
     uint64_t height; /* 0: there is none */

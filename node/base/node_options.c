@@ -41,6 +41,8 @@ static const struct {
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
     {"statesync.enable", "statesync.enable", NULL, false},
     {"pex", "p2p.pex", NULL, false},
+    {"block_sync", "block_sync", NULL, false},
+    {"fast_sync", "fast_sync", NULL, false},
     {"chain-id", "chain-id", NULL, false},
     {"rpc.laddr", "rpc.laddr", NULL, false},
     {"halt-height", "halt-height", NULL, true},
@@ -531,11 +533,16 @@ bool node_options_find_value(const char *home, const char *key, char value[NODE_
     return is_found;
 }
 
-bool node_options_has_pex_off(const char *home)
+bool node_options_is_off(const char *home, const char *key)
 {
     char value[NODE_CONFIG_VALUE_MAX];
-    return home && node_options_find_value(home, "pex", value) &&
+    return home && node_options_find_value(home, key, value) &&
            (strcasecmp(value, "false") == 0 || strcmp(value, "0") == 0);
+}
+
+bool node_options_has_pex_off(const char *home)
+{
+    return node_options_is_off(home, "pex");
 }
 
 static bool has_agents_check(const char *home)

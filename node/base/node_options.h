@@ -76,6 +76,9 @@ bool node_options_find_in_process(int pid, const char *key, char value[NODE_CONF
  * the last minute. */
 void node_options_forget(void);
 
+/* Returns whether such an option is switched off. It is false if `home` is NULL. */
+bool node_options_is_off(const char *home, const char *key);
+
 /* Returns whether the node seeks no peers, as behind sentries. It is false if `home` is NULL. */
 bool node_options_has_pex_off(const char *home);
 

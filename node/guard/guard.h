@@ -171,6 +171,9 @@ struct instant guard_get_down_since(const struct agent *agent);
 
 /* Returns whether the node has yet to look for a spare after a maintenance. */
 bool guard_owes_key_check(const struct agent *agent);
+/* Notes that this is owed if the present maintenance has the node down. Each poll does that, so
+ * call it only before a maintenance ends that no poll might have seen. */
+void guard_follow_maintenance(struct agent *agent);
 /* Forgets that this is owed. The next poll or start removes its setting. */
 void guard_end_key_check(struct agent *agent);
 /* Takes note of what a line of the node's log says about that check. */

@@ -45,6 +45,9 @@ static bool check_means(const struct agent *agent, struct fault *cause, struct f
     case SIGNER_CHECK_OVERRULED:
         (void)fault_set(remedy, "remove that");
         break;
+    case SIGNER_CHECK_TOO_EARLY:
+        (void)fault_set(remedy, "set that option to true");
+        break;
     case SIGNER_CHECK_UNWRITABLE:
         *remedy = advise_on_rights(home);
         break;

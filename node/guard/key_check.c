@@ -20,6 +20,8 @@
 /* A node says that it has caught up before it replays its WAL and makes its check. So without a
  * further block, that has to last. */
 #define IN_SYNC_MS 30000
+/* A node votes on the block above its latest one, and the agent can have missed one more. */
+#define UNSEEN_BLOCKS 2
 
 /* --- the debt --- */
 
@@ -100,14 +102,21 @@ bool key_is_check_due(const struct agent *agent)
             vitals_find_head(&agent->vitals) >= check->debt.due_height);
 }
 
-/* Keeps the debt in line with a maintenance. One that a boot ends is no time for a spare. A debt
- * too many costs nothing, so it needs no proof of the stop: a tool can hold the databases. */
-static void follow_maintenance(struct agent *agent)
+/* Returns whether a boot ends the maintenance, and there has been no time to start a spare. */
+static bool is_brief_reboot(const struct agent *agent)
+{
+    return *agent->turn.until_boot &&
+           instant_since(agent_now(), find_exit_time(agent)) < KEY_CHECK_REBOOT_MS;
+}
+
+/* A debt too many costs nothing, so it needs no proof of the stop: a tool can hold the
+ * databases. */
+void guard_follow_maintenance(struct agent *agent)
 {
     bool is_silent = agent->node.step == STEP_NONE && !agent->vitals.run.answers;
     forget_findings(&agent->guard.key.check);
-    if (!guard_owes_key_check(agent) && !*agent->turn.until_boot &&
-        (is_silent || !guard_is_node_seen_running(agent)))
+    if (!guard_owes_key_check(agent) && (is_silent || !guard_is_node_seen_running(agent)) &&
+        !is_brief_reboot(agent))
         incur_check(agent);
 }
 
@@ -295,6 +304,28 @@ static bool needs_further_start(const struct key_check *check)
            (!check->has_other_failure && check->exits <= KEY_CHECK_EXITS_MAX);
 }
 
+/* Notes how far the node had signed at its own hit, where no signing state leaves such notes. A
+ * node with a third of the power makes its check without catching up. It then takes a spare's
+ * blocks one by one, and only that note shows that their signatures are not its own. */
+static void note_own_hit(struct agent *agent)
+{
+    struct guard_key *key = &agent->guard.key;
+    const struct key_check_facts *facts = &key->check.facts;
+    if (facts->is_state_known || key->history.note_count > 0)
+        return;
+    uint64_t stored = facts->hit_height + (facts->last_height == 0 ? KEY_CHECK_BLOCKS : 0);
+    if (stored < facts->last_height)
+        stored = facts->last_height;
+    if (stored < facts->shown.height)
+        stored = facts->shown.height;
+    const int64_t now_ms = zclock_mono(), hit_ms = key->check.asks_since_ms;
+    const struct key_note note = {.highest = {stored + UNSEEN_BLOCKS, UINT32_MAX, UINT32_MAX},
+                                  .since_ms = hit_ms,
+                                  .until_ms = hit_ms,
+                                  .clock_offset_ms = agent_now().ms - now_ms};
+    key_restore_note(&key->history, note, now_ms);
+}
+
 static void judge_check(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
@@ -318,6 +349,7 @@ static void judge_check(struct agent *agent)
     case KEY_CHECK_OWN:
         agent_say(agent, LEVEL_INFO,
                   "the node has found no spare's signature, and starts again without that check");
+        note_own_hit(agent);
         guard_end_key_check(agent);
         remove_setting(agent);
         restart_now(agent);
@@ -340,7 +372,7 @@ void key_poll_check(struct agent *agent)
     if (agent->instance.suspended)
         guard_end_key_check(agent);
     else if (agent_is_in_maintenance(agent))
-        follow_maintenance(agent);
+        guard_follow_maintenance(agent);
     else if (guard_owes_key_check(agent) && !guard_signs_elsewhere(agent) &&
              is_exit_explained(agent))
         judge_check(agent);

@@ -72,10 +72,26 @@ static bool find_override(const char *home, enum signer_check_obstacle *obstacle
     return true;
 }
 
+/* Returns whether the node begins to vote without fetching the latest blocks, so that its check
+ * reads only those from before its stop. CometBFT 0.37 has renamed that option. */
+static bool skips_catching_up(const char *home, struct fault *cause)
+{
+    static const char *const keys[] = {"block_sync", "fast_sync"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (node_options_is_off(home, keys[i])) {
+            (void)fault_set(
+                cause, "%s = false keeps the node from fetching the latest blocks first", keys[i]);
+            return true;
+        }
+    return false;
+}
+
 enum signer_check_obstacle signer_check_find_obstacle(const char *home, struct fault *cause)
 {
     enum signer_check_obstacle obstacle;
     struct config_file file;
+    if (skips_catching_up(home, cause))
+        return SIGNER_CHECK_TOO_EARLY;
     if (find_override(home, &obstacle, cause))
         return obstacle;
     bool good = config_file_read(home, "config.toml", &file, cause) &&

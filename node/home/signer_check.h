@@ -15,6 +15,7 @@
 enum signer_check_obstacle {
     SIGNER_CHECK_POSSIBLE,
     SIGNER_CHECK_OVERRULED,  /* by a flag or a variable of the node */
+    SIGNER_CHECK_TOO_EARLY,  /* the node would make it without catching up */
     SIGNER_CHECK_UNWRITABLE, /* config.toml cannot be read or changed */
 };
 

@@ -18,6 +18,7 @@ from tests.support.rpc_server import RpcError
 from tests.support.spare import STATE, read_signed_height
 
 AFTER_BLOCKS = 12
+LATE_S = 360
 SETTING = "double_sign_check_height = 8"
 
 setUpModule = second_signer.setUpModule
@@ -254,6 +255,46 @@ class Process(Case):
         self.assertEqual(record["elsewhere"]["key"], self.net.address(0))
 
 
+class Reboot(Case):
+    """A boot ends the maintenance, and no agent runs until then."""
+
+    def power_off(self):
+        words = "pause", "--force", "--until-boot", "--reason", "a disk", "--wait"
+        self.agent.asked(lambda: self.agent.command(*words)[0] == 0, "the pause")
+        self.agent.kill()
+
+    def power_on(self, down_s):
+        """Boots the host, whose node has made its last signature so long ago."""
+        signed_at = time.time() - down_s
+        os.utime(self.home / STATE, (signed_at, signed_at))
+        self.world.booting.touch()
+        self.world.boot()
+
+    def test_a_host_that_comes_back_late_does_not_vote_next_to_a_spare(self):
+        self.power_off()
+        self.spare.start(next_to_node=True)
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        signed = read_signed_height(self.home)
+        self.power_on(LATE_S)
+        self.await_alarm()
+        self.assertEqual((read_signed_height(self.home), self.list_checks()[0]), (signed, True))
+
+    def test_it_returns_late_to_a_chain_that_waits(self):
+        self.power_off()
+        self.net.node("stop", 3)
+        head = self.world.head(1)
+        self.power_on(LATE_S)
+        self.world.until(lambda: self.world.head(1) > head + 3, "the chain continues")
+        self.assertTrue(self.list_checks()[0])
+
+    def test_an_ordinary_reboot_has_no_check(self):
+        self.power_off()
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        self.power_on(0)
+        self.await_signing()
+        self.assertEqual(self.list_checks(), [False])
+
+
 class QuietLog(Case):
     """The node does not log the height of its hit."""
 
@@ -395,6 +436,11 @@ class ImpossibleInScript(Impossible):
         self.cut_off()
         self.agent.asked(lambda: not self.try_pause("--dry-run"), "a repair is not refused")
 
+    def test_a_node_that_does_not_catch_up_first_is_not_paused(self):
+        self.agent.asked(lambda: not self.try_pause("--dry-run"), "the others count as live")
+        self.config.write_text(f"block_sync = false\n{self.original}")
+        self.agent.asked(lambda: "spare-unnoticed" in str(self.try_pause("--dry-run")), "a refusal")
+
     def test_a_script_starts_the_node_and_alerts_once(self):
         self.pause_and_lose_the_check()
         self.cut_off()
@@ -531,6 +577,19 @@ class HiddenState(Commands):
 
     def test_it_returns_to_a_chain_that_waits(self):
         self.expect_return_to_waiting_chain(blocks=2)
+
+    def test_an_own_hit_before_catching_up_does_not_hide_the_spares_blocks(self):
+        """The devnet's node always catches up first, so the test writes that hit into its log."""
+        self.hand_over_to_spare()
+        signed, before_hit = read_signed_height(self.home), self.world.head(1)
+        self.cut_off()
+        self.await_next_start(self.unpause)
+        with self.output.open("a") as log:
+            log.write(f"INF found signature from the same key height={signed - 1}\n")
+        self.await_next_start(self.kill_node)
+        self.await_original_settings()
+        self.write_peers(str(before_hit))
+        self.await_alarm()
 
 
 class HiddenStateAndQuietLog(HiddenState):

@@ -117,6 +117,32 @@ static void a_users_own_file_is_changed_in_any_group_and_a_strangers_in_none(voi
     }
 }
 
+static void a_node_that_does_not_catch_up_first_cannot_look(void **state)
+{
+    static const struct {
+        const char *config;
+        char *flag;
+        enum signer_check_obstacle obstacle;
+    } cases[] = {
+        {"block_sync = false\n", nullptr, SIGNER_CHECK_TOO_EARLY},
+        {"fast_sync = false # old\r\n", nullptr, SIGNER_CHECK_TOO_EARLY},
+        {"block_sync = true\n", "--block_sync=false", SIGNER_CHECK_TOO_EARLY},
+        {"block_sync = false\n", "--block_sync=true", SIGNER_CHECK_POSSIBLE},
+        {"fast_sync = true\n", nullptr, SIGNER_CHECK_POSSIBLE},
+        {"# block_sync = false\n[blocksync]\nversion = \"v0\"\n", nullptr, SIGNER_CHECK_POSSIBLE},
+    };
+    struct fault cause;
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *const args[] = {"start", cases[i].flag, nullptr};
+        write_config(cases[i].config);
+        node_options_set_command("simd", args);
+        enum signer_check_obstacle obstacle = signer_check_find_obstacle(home, &cause);
+        node_options_set_command("simd", nullptr);
+        assert_int_equal(obstacle, cases[i].obstacle);
+    }
+}
+
 static void each_logger_shows_the_hit(void **state)
 {
     static const char *const lines[] = {
@@ -144,6 +170,7 @@ int main(void)
         cmocka_unit_test(the_operators_own_check_stays),
         cmocka_unit_test(no_table_is_defined_twice),
         cmocka_unit_test(a_users_own_file_is_changed_in_any_group_and_a_strangers_in_none),
+        cmocka_unit_test(a_node_that_does_not_catch_up_first_cannot_look),
         cmocka_unit_test(each_logger_shows_the_hit),
     };
     return cmocka_run_group_tests(tests, create_home, remove_home);

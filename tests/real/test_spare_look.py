@@ -234,6 +234,29 @@ def test_a_chain_that_waits_gets_its_validator_back(image, kind):
         assert host.read(CONFIG) == config
 
 
+@pytest.mark.parametrize("kind", HOSTS)
+def test_a_validator_with_a_third_of_the_power_is_kept_from_its_spare(image, kind):
+    """Its node does not wait to catch up, so the look can miss the spare. The agent finds it."""
+    with boot_host(image, "a third") as host:
+        host.set_up(kind)
+        host.pause()
+        host.start_spare()
+        host.shell(CUT_OFF)
+        host.shell("stagger unpause")
+        poll(
+            lambda: "has found no spare's signature" in host.shell("journalctl -u stagger"),
+            "the node finds its own signature",
+            PATIENCE_S,
+            1,
+        )
+        host.await_blocks(4)
+        poll(lambda: host.read_height(OWN_PORT), "the node answers", PATIENCE_S, 1)
+        host.connect_node()
+        host.await_verdict("CRITICAL.*elsewhere", PATIENCE_S)
+        host.await_blocks(4)
+        assert host.find_node() == 0
+
+
 def test_the_advice_leads_out_of_a_refused_pause(image):
     """The `setup` of 0.8.0 has given the agent a user of its own."""
     with boot_host(image) as host:
