@@ -41,6 +41,7 @@ add_library(stagger_coord STATIC
     signing_pace.c
     silent.c
     source.c
+    spread.c
     start.c
     stop.c
     takeover.c

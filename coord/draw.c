@@ -117,6 +117,13 @@ static void count_turns(const struct view *v, struct draw *d)
     }
 }
 
+bool track_is_overdue(const struct track *t, struct instant now)
+{
+    int64_t grace_ms = (int64_t)t->pause_class * 3 * 60 * 1000;
+    grace_ms = grace_ms > OVERDUE_MIN_MS ? grace_ms : OVERDUE_MIN_MS;
+    return instant_since(now, t->pause_time) >= grace_ms;
+}
+
 /* The freeze. A validator that is live at a boundary is back for good: its pause no longer lasts. */
 static void count_overdue(struct view *v, struct draw *d)
 {
@@ -125,11 +132,9 @@ static void count_overdue(struct view *v, struct draw *d)
         const struct track *t = &v->tracks[i];
         if (!val->paused_after_join)
             continue;
-        int64_t grace_ms = (int64_t)t->pause_class * 3 * 60 * 1000;
-        grace_ms = grace_ms > OVERDUE_MIN_MS ? grace_ms : OVERDUE_MIN_MS;
         if (track_live(v, t)) {
             val->paused_after_join = false;
-        } else if (instant_since(d->time, t->pause_time) >= grace_ms) {
+        } else if (track_is_overdue(t, d->time)) {
             d->overdue++;
             d->overdue_since = val->pause.n < d->overdue_since.n ? val->pause : d->overdue_since;
         }

@@ -73,4 +73,7 @@ const struct draw *draw_make(struct view *view);
 /* Judges the permits of the latest boundary again by the last commit of block E+1, which is the head. */
 void draw_recheck(struct view *view);
 
+/* Returns whether a validator that has paused after a join should be back by this header time. */
+bool track_is_overdue(const struct track *t, struct instant now);
+
 #endif

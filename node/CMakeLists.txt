@@ -175,6 +175,7 @@ add_library(stagger_node STATIC
     command/check_report.c
     command/check_running.c
     command/checklist_print.c
+    command/roster_print.c
     command/checksum.c
     command/commands.c
     command/control.c
@@ -236,6 +237,7 @@ add_library(stagger_node STATIC
     command/takeover_wait.c
     command/turns.c
     command/tx.c
+    command/tx_fatal.c
     command/tx_guard.c
     command/tx_online.c
     command/tx_options.c
@@ -629,7 +631,12 @@ add_library(stagger_node STATIC
     upgrade/rehearse.c
     upgrade/reopen.c
     upgrade/rolling.c
+    upgrade/rolling_hold.c
     upgrade/rolling_installed.c
+    upgrade/rolling_outcome.c
+    upgrade/progress.c
+    upgrade/roster.c
+    upgrade/roster_reports.c
     upgrade/halt.c
     upgrade/checklist.c
     upgrade/checklist_facts.c

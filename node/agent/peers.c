@@ -12,6 +12,7 @@
 #include "node/home/places.h"
 #include "node/status/planned.h"
 #include "node/upgrade/halt.h"
+#include "node/upgrade/progress.h"
 #include "node/upgrade/readiness.h"
 #include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
@@ -21,6 +22,7 @@
 #define SOON_MS 1000     /* from the first frame to a look at what they say, */
 #define AT_ONCE_MS 10    /* and while a network waits for it */
 #define REFRESH_MS 10000 /* without frames or blocks */
+#define PROGRESS_MS 1000 /* for which it is not computed again, since frames can come in floods */
 #define IMAGE_MARK "sha256:"
 
 #define RIVAL_WINDOW_MS (3 * GOSSIP_REFRESH_MS)
@@ -34,6 +36,8 @@ struct agent_peers {
     int64_t hidden_ms;          /* when it was last decided whether the agent is hidden */
     int64_t due_ms;             /* how long the beat was set to take */
     bool short_of_memory, mute; /* said once */
+    struct record_progress progress;
+    int64_t progress_ms;        /* when that was computed */
     char failed[FAULT_MAX];     /* why our record was not made, "" when it was */
 
     int64_t foreign_ms;    /* when a version of ours was last heard that we never made, 0: never */
@@ -230,7 +234,7 @@ static void software_put(const struct agent *agent, struct record *record)
 {
     const char *installed = agent->runtime ? runtime_installed(agent->runtime) : "";
     struct record_digest *digest = &record->digests[0];
-    text_ascii(record->software, sizeof record->software, installed);
+    text_ascii(record->software, sizeof record->software, progress_get_running_version(agent));
     if (strncmp(installed, IMAGE_MARK, sizeof IMAGE_MARK - 1) != 0)
         return;
     const char *digits = installed + sizeof IMAGE_MARK - 1;
@@ -270,6 +274,19 @@ static void put_readiness(const struct agent *agent, struct record *record)
     report_release(&upgrade);
 }
 
+static void put_progress(const struct agent *agent, struct record *record)
+{
+    struct agent_peers *peers = agent->peers;
+    if (zclock_mono() - peers->progress_ms >= PROGRESS_MS) {
+        struct upgrade_report upgrade;
+        report_collect(agent, &upgrade);
+        peers->progress = progress_describe_host(agent, &upgrade);
+        peers->progress_ms = zclock_mono();
+        report_release(&upgrade);
+    }
+    record->progress = peers->progress;
+}
+
 static void record_put(const struct agent *agent, struct record *record)
 {
     const struct coord_memory *memory = &agent->core.memory;
@@ -285,6 +302,10 @@ static void record_put(const struct agent *agent, struct record *record)
         readiness_write_note(agent, record);
     } else if (agent->upgrade) {
         put_readiness(agent, record);
+    }
+    if (agent->upgrade) {
+        upgrade_write_record(agent, record);
+        put_progress(agent, record);
     }
     if (!agent->turn.started)
         return;

@@ -398,7 +398,7 @@ json_t *plan_view_list_missing_votes(const struct chain *chain, const struct cha
     char account[BECH32_TEXT_MAX];
     for (uint32_t i = 0; i < facts->record_count; i++) {
         const struct query_record *record = &facts->records[i];
-        bool away = record->status == COORD_IS_PAUSED || record->status == COORD_JAILED;
+        bool away = plan_view_is_fatal_without_yes(record);
         if (!chain_driver_of(chain)->validators_vote ||
             !chain_vote_missing(ballot, record->account))
             continue;

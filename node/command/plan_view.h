@@ -93,4 +93,10 @@ json_t *plan_view_list_missing_votes(const struct chain *chain, const struct cha
  * that voting has ended. */
 void plan_view_warn_of_fatal_votes(const json_t *missing, bool over, FILE *out);
 
+/* Returns whether this validator stops KIRA's chain for good at an upgrade that lacks its YES. */
+static inline bool plan_view_is_fatal_without_yes(const struct query_record *record)
+{
+    return record->status == COORD_IS_PAUSED || record->status == COORD_JAILED;
+}
+
 #endif

@@ -306,6 +306,7 @@ static void print_checklist(struct status_printer *printer)
                  *rows = json_object_get(checklist, "rows");
     const char *install = in_text(checklist_find_row(checklist, "install"), "state");
     bool is_ready = in_bool(checklist, "ready") && strcmp(install, "failed") != 0 &&
+                    strcmp(install, "held") != 0 &&
                     strcmp(in_text(checklist, "phase"), "over") != 0;
     char title[CHECKLIST_TITLE_MAX];
     status_print_line(out, "upgrade", "%s%s", checklist_format_title(checklist, title),

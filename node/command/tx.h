@@ -6,6 +6,7 @@
  *     command/tx_plan.c       an upgrade's file and values -> struct tx_wish
  *     command/tx_request.c    wish, settings and signer -> struct tx_request; signing without a network
  *     command/tx_guard.c      what is refused before anything is sent: pure, on facts
+ *     command/tx_fatal.c      a plan that would stop the chain for good
  *     command/tx_online.c     facts, guards, sending, waiting
  *     command/tx_show.c       results and drafts for people and programs
  */
@@ -49,6 +50,7 @@ struct tx_wish {
     json_t *file; /* owned */
 };
 
+#define VOTE_YES 1
 #define TX_ACTION(action) (1u << (action)) /* the bit of its commands */
 #define TX_IN_FILE (1u << 31)              /* an option that may stand in a plan's file instead */
 
@@ -84,6 +86,17 @@ enum tx_consent { TX_CONSENT_UNASKED, TX_CONSENT_TYPED, TX_CONSENT_REFUSED };
  * else by a question in a terminal. Without either, it refuses a proposal that would be sent. A
  * YES goes ahead, since a validator without one can stop the chain. It prints a refusal. */
 enum tx_consent tx_ask_about_loss(const struct tx_wish *wish);
+
+/* --- command/tx_fatal.c --- */
+
+/* Names the validators that would stop the chain for good at KIRA's plan, and returns whether there
+ * is one. `ballot` is that on which `signer` votes YES, or NULL for a new proposal. */
+bool tx_warn_of_fatal_plan(const struct tx_wish *wish, const struct chain_facts *facts,
+                           const struct chain_ballot *ballot,
+                           const uint8_t signer[ACCOUNT_ADDRESS_SIZE]);
+/* Asks in a terminal before such a plan is proposed, and prints a refusal. Anything else goes ahead:
+ * the validators can still vote or return, and a missing YES would be one more danger. */
+enum tx_consent tx_ask_about_fatal_plan(const struct tx_wish *wish);
 
 /* --- command/tx_request.c --- */
 

@@ -428,6 +428,35 @@ static bool notes_tell(struct online *online)
     return tx_plan_notes(online->wish, &scene);
 }
 
+/* Warns if this proposal or YES is for a plan that would stop the chain, and returns whether it is.
+ * The transaction does not depend on the validators' records, so it goes ahead without them. */
+static bool warn_of_fatal_plan(struct online *online)
+{
+    const struct tx_request *request = online->request;
+    const bool is_yes = request->action == TX_DO_VOTE && request->option == VOTE_YES;
+    struct fault ignored;
+    if (!online->wish->chain->validators_vote ||
+        (!is_yes && request->action != TX_DO_SUBMIT_UPGRADE))
+        return false;
+    const struct chain_ballot *ballot = is_yes ? ballot_find(online) : NULL;
+    if (is_yes && (!ballot || ballot >= online->facts->ballots + online->facts->ballot_count))
+        return false;
+    (void)!session_ask(online->session, CHAIN_RECORDS, NULL, &ignored);
+    return tx_warn_of_fatal_plan(online->wish, online->facts, ballot, online->account);
+}
+
+/* Prints the notes, and asks the questions that they call for. */
+static enum tx_consent ask_for_consent(struct online *online)
+{
+    const bool can_lose = notes_tell(online);
+    const enum tx_consent to_danger =
+        warn_of_fatal_plan(online) ? tx_ask_about_fatal_plan(online->wish) : TX_CONSENT_UNASKED;
+    const enum tx_consent to_loss = can_lose && to_danger != TX_CONSENT_REFUSED
+                                        ? tx_ask_about_loss(online->wish)
+                                        : TX_CONSENT_UNASKED;
+    return to_loss != TX_CONSENT_UNASKED ? to_loss : to_danger;
+}
+
 /* --- sending --- */
 
 static enum command_status draft_show(struct online *online)
@@ -527,8 +556,7 @@ static enum command_status session_use(struct online *online)
     enum command_status status = prepare_request(online);
     if (status != COMMAND_DONE)
         return status;
-    enum tx_consent consent =
-        notes_tell(online) ? tx_ask_about_loss(online->wish) : TX_CONSENT_UNASKED;
+    enum tx_consent consent = ask_for_consent(online);
     if (consent == TX_CONSENT_REFUSED)
         return COMMAND_REFUSED;
     if (consent == TX_CONSENT_TYPED) /* the answer can have taken longer than the timeout height */

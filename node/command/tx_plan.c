@@ -12,7 +12,6 @@
 #include "node/base/rights.h"
 
 #define PLAN_FILE_MAX ((size_t)256 << 10)
-#define VOTE_YES 1
 
 /* --- resources --- */
 

@@ -10,6 +10,7 @@
 #include "node/command/plan_view.h"
 #include "node/command/upgrade.h"
 #include "node/upgrade/prospect.h"
+#include "node/upgrade/roster.h"
 
 #define COMMAND "upgrade status"
 #define HOUR_MS 3600000
@@ -318,6 +319,7 @@ static void add_outlook(const struct node_view *view, json_t *object)
         (void)!session_ask(view->session, CHAIN_PROPERTIES, NULL, &ignored);
     struct prospect prospect = prospect_collect_from_node(view->facts, (struct instant){now_ms()});
     json_set(object, "outlook", prospect_build_json(&prospect));
+    json_set(object, ROSTER_KEY, roster_build_from_node(view->facts));
     prospect_free(&prospect);
 }
 

@@ -11,10 +11,12 @@
 #include "node/command/control.h"
 #include "node/command/plan_view.h"
 #include "node/command/rollcall_print.h"
+#include "node/command/roster_print.h"
 #include "node/command/status_page.h"
 #include "node/command/upgrade.h"
 #include "node/rpc/rpc.h"
 #include "node/upgrade/checklist.h"
+#include "node/upgrade/roster.h"
 #include "proto/base/shown.h"
 
 #define TEXT_MAX 4000
@@ -62,36 +64,21 @@ __attribute__((format(printf, 3, 4))) static void print_labeled_line(FILE *out, 
         print_line(out, "  %-10s %s", label, text);
 }
 
-/* Returns the validator's moniker, or else its address. */
-static struct name_text get_validator_name(const json_t *who)
-{
-    const char *moniker = in_text(who, "moniker");
-    return name_shorten(*moniker ? moniker : in_text(who, "address"));
-}
-
-/* Prints whether the network will get through the halt, whom to call, and what can be lost. It is
- * for a status without a checklist. */
+/* Prints whether the network will get through the halt, and what can be lost. It is for a status
+ * without a checklist. */
 static void print_outlook(FILE *out, const json_t *status)
 {
-    const json_t *outlook = json_object_get(status, "outlook"), *one;
-    size_t i;
-    print_labeled_line(out, "outlook", "%s", in_text(outlook, "text"));
-    json_array_foreach(json_object_get(outlook, "call"), i, one)
-    {
-        print_labeled_line(out, i > 0 ? "" : "call", "%s: %s", get_validator_name(one).text,
-                           in_text(one, "text"));
-    }
+    print_labeled_line(out, "outlook", "%s", in_text(json_object_get(status, "outlook"), "text"));
     print_labeled_line(out, "loss", "%s", in_text(json_object_get(status, "loss"), "text"));
 }
 
-/* Prints what the upgrade does to the chain, and which validators have not voted YES. It is for a
+/* Prints what the upgrade does to the chain, and how many have not voted YES. It is for a
  * status from --node. */
 static void print_effect_and_votes(FILE *out, const json_t *upgrade)
 {
-    const json_t *votes = json_object_get(upgrade, "votes"), *who;
+    const json_t *votes = json_object_get(upgrade, "votes");
     const json_t *missing = json_object_get(votes, "not_yes");
     const char *kind = in_text(upgrade, "kind");
-    size_t i;
     print_labeled_line(out, "then", "the chain %s", plan_view_describe_effect(kind));
     if (strcmp(kind, "fork") == 0)
         print_labeled_line(out, "new chain", "%s", in_text(upgrade, "next_chain_id"));
@@ -99,12 +86,6 @@ static void print_effect_and_votes(FILE *out, const json_t *upgrade)
         return;
     print_labeled_line(out, "votes", "%" PRId64 " YES, %zu missing", in_number(votes, "yes"),
                        json_array_size(missing));
-    json_array_foreach(missing, i, who)
-    {
-        if (i < LISTED || in_bool(who, "fatal"))
-            print_labeled_line(out, "not YES", "%s, %s", get_validator_name(who).text,
-                               in_text(who, "status"));
-    }
     plan_view_warn_of_fatal_votes(missing, in_bool(votes, "over"), out);
 }
 
@@ -201,6 +182,7 @@ static void print_status_body(FILE *out, const json_t *status, const json_t *che
     print_halt(out, status);
     print_labeled_line(out, "host", "%s", in_text(status, "reboot"));
     print_trial_and_node_problems(out, status);
+    roster_print(out, json_object_get(status, ROSTER_KEY));
 }
 
 /* Prints the heading: the upgrade's name and when it is due. */
@@ -416,7 +398,7 @@ static const struct command_input question = {
 const struct command upgrade_status = {
     "upgrade status",
     "Shows the upgrade that comes or is in progress: whether this node is ready, and on KIRA and\n"
-    "DCL how many others are, and who is not. While the chain is halted, for whatever reason, it\n"
+    "DCL a table of all validators. While the chain is halted, for whatever reason, it\n"
     "shows how much voting power is back, and whom to call. With --node it asks the chain, and\n"
     "needs no agent.",
     run_upgrade_request,

@@ -32,6 +32,7 @@ enum quote_source {
     QUOTE_SOURCE,   /* an answer to the agent's request */
     QUOTE_PROPOSAL, /* anyone can write one */
     QUOTE_OPERATOR,
+    QUOTE_VALIDATORS, /* what their agents gossip */
     QUOTE_SOURCE_COUNT,
 };
 

@@ -5,9 +5,13 @@
 #include "node/problem/problem.h"
 #include "proto/base/shown.h"
 
-static const char *const sources[QUOTE_SOURCE_COUNT] = {
-    [QUOTE_NONE] = "",         [QUOTE_NODE] = "node",         [QUOTE_DRIVER] = "driver",
-    [QUOTE_SOURCE] = "source", [QUOTE_PROPOSAL] = "proposal", [QUOTE_OPERATOR] = "operator"};
+static const char *const sources[QUOTE_SOURCE_COUNT] = {[QUOTE_NONE] = "",
+                                                        [QUOTE_NODE] = "node",
+                                                        [QUOTE_DRIVER] = "driver",
+                                                        [QUOTE_SOURCE] = "source",
+                                                        [QUOTE_PROPOSAL] = "proposal",
+                                                        [QUOTE_OPERATOR] = "operator",
+                                                        [QUOTE_VALIDATORS] = "validators"};
 
 enum quote_source problem_parse_quote_source(const char *name)
 {

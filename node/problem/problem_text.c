@@ -30,7 +30,8 @@ const char *problem_introduce_quote(enum quote_source source)
                                                              [QUOTE_SOURCE] =
                                                                  "the request has ended with",
                                                              [QUOTE_PROPOSAL] = "the proposal says",
-                                                             [QUOTE_OPERATOR] = "its reason is"};
+                                                             [QUOTE_OPERATOR] = "its reason is",
+                                                             [QUOTE_VALIDATORS] = "they report"};
     return openings[source];
 }
 

@@ -128,6 +128,7 @@ ROW(FILES_CHANGED, "files-changed", CARE("changed"), "node has not loaded its la
 /* --- before an upgrade --- */
 ROW(UPGRADE_UNREADY, "upgrade-unready", UNREADY, "node is not ready for upgrade %s", OF_NODE, .tells_rows = ROWS_OF_HOST)
 ROW(UPGRADE_UNCONFIRMED, "upgrade-unconfirmed", UNREADY, "upgrade %s needs your confirmation", .tells_rows = ROWS_OF_HOST)
+ROW(RELEASE_HELD, "release-held", EACH(MESSAGE_CARE, "release of ", ""), "upgrade %s is held, since it has failed on other hosts", OF_UPGRADE, .tells_rows = ROWS_OF_INSTALL, .reports_held_turn = true)
 ROW(REBOOT_DUE, "reboot-due", CASE(MESSAGE_UNREADY, ""), "the upgrade needs a reboot of this host", OF_UPGRADE, IN_UPGRADE)
 ROW(ARMING_BLOCKED, "arming-blocked", ARMING, "upgrade %s at an agreed height needs you")
 ROW(ARMING_LOST, "arming-lost", ARMING, "an upgrade at an agreed height is lost")

@@ -63,6 +63,7 @@ enum problem_rows {
     ROWS_OF_NETWORK,
     ROWS_OF_FALLBACK,
     ROWS_OF_PROGRESS,
+    ROWS_OF_INSTALL,
 };
 
 struct problem_row {

@@ -13,6 +13,7 @@
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/loss.h"
+#include "node/upgrade/roster.h"
 
 /* Returns the worst concern which says that the upgrade does not go as planned, or NULL. */
 static const struct concern *find_trouble(const struct concerns *all, enum checklist_phase phase)
@@ -50,7 +51,7 @@ static void name_problems(const struct concerns *all, json_t *checklist)
                  {"confirmation", ROWS_OF_HOST}, {"rehearsal", ROWS_OF_HOST},
                  {"arming", ROWS_OF_ARMING},     {"vote", ROWS_OF_VOTE},
                  {"network", ROWS_OF_NETWORK},   {"fallback", ROWS_OF_FALLBACK},
-                 {"progress", ROWS_OF_PROGRESS}};
+                 {"progress", ROWS_OF_PROGRESS}, {"install", ROWS_OF_INSTALL}};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         json_t *row = (json_t *)checklist_find_row(checklist, names[i].name);
         const struct concern *teller = find_teller(all, names[i].told_as);
@@ -132,6 +133,7 @@ void status_add_upgrade(const struct agent *agent, const struct concerns *all,
 {
     struct prospect prospect = prospect_collect(agent, upgrade);
     json_set(status, "outlook", prospect_build_json(&prospect));
+    json_set(status, ROSTER_KEY, roster_collect(agent, upgrade, &prospect));
     prospect_free(&prospect);
     json_set(status, "loss", loss_describe_coming(agent));
     json_set(status, "lost", loss_list_past(agent));

@@ -18,6 +18,7 @@
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/rolling_hold.h"
 #include "node/upgrade/situation.h"
 #include "node/upgrade/upgrade.h"
 #include "node/upgrade/versions.h"
@@ -367,6 +368,8 @@ void concerns_check_upgrade(const struct agent *agent, struct concerns *all)
     check_upgrade_plan(agent, plan, all);
     if (some && is_between_attempts(&summary.ladder->memory))
         all->known &= ~(1u << MESSAGE_UNREADY | 1u << MESSAGE_DIGEST);
+    if (rolling_hold_is_on(agent))
+        concern_add(agent, all, MESSAGE_WARNING, rolling_hold_make_problem(agent));
     concerns_check_loss(agent, all);
     report_release(&report);
 }

@@ -123,6 +123,9 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
     static const struct wording turns[REPORT_TURN_COUNT] = {
         [REPORT_TURN_WAITS] = {ROW_OPEN, "waits",
                                "the node gets it in a turn, once nothing else is missing"},
+        [REPORT_TURN_HELD] = {ROW_OPEN, "held",
+                              "other validators have undone this version, and none reports that "
+                              "it works"},
         [REPORT_TURN_REQUESTED] = {ROW_OPEN, "requested", "its turn is requested, or in progress"},
         [REPORT_TURN_MISSED] =
             {ROW_OPEN, "late",
@@ -146,6 +149,8 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
                               has_way ? "` requests it" : "");
         if (turn->level == ROW_TASK)
             row_set_command(row, &explain);
+        if (facts->upgrade->turn == REPORT_TURN_HELD && *shell_write_line(&facts->remedy, line))
+            row_add_detail(row, "wait for a fixed plan; `%s` tries it here all the same", line);
     }
 }
 

@@ -1,55 +1,22 @@
 /* Builds the checklist's rows about the other validators: who is ready for the upgrade, and
  * whether the network can return from one that fails (checklist.h). */
 #include <inttypes.h>
-#include <string.h>
 
 #include "node/base/json_value.h"
-#include "node/base/name_text.h"
-#include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist_row.h"
-
-#define NAMED_MAX 40
-#define NAMES_BYTES 3000
-
-/* Writes the first validators of a list of `count`, and how many more there are. With a `total`,
- * each has its share of that. Returns `text`. */
-static const char *list_names(const json_t *list, int64_t count, int64_t total,
-                              char text[NAMES_BYTES])
-{
-    size_t used = 0, named = 0;
-    *text = '\0';
-    for (; named < json_array_size(list) && named < NAMED_MAX; named++) {
-        const json_t *who = json_array_get(list, named);
-        const struct name_text shown =
-            name_shorten(in_text(who, *in_text(who, "moniker") ? "moniker" : "address"));
-        const char *name = shown.text;
-        char share[sizeof(struct rollcall_share) + 4] = "";
-        if (total > 0)
-            snprintf(share, sizeof share, " (%s)",
-                     rollcall_format_share(in_number(who, "power"), total).text);
-        if (used + strlen(name) + sizeof share + sizeof ",  and 4294967295 more" > NAMES_BYTES)
-            break;
-        used += (size_t)snprintf(text + used, NAMES_BYTES - used, "%s%s%s", named ? ", " : "", name,
-                                 share);
-    }
-    if (count > (int64_t)named)
-        snprintf(text + used, NAMES_BYTES - used, " and %" PRId64 " more", count - (int64_t)named);
-    return text;
-}
 
 /* Two builds can diverge long after a good start. */
 void checklist_add_differing_binaries(const struct upgrade_report *upgrade, json_t *row)
 {
     const json_t *list = upgrade->binaries;
-    char names[NAMES_BYTES];
     bool has_own = false;
     const char *release;
     const json_t *hosts;
     json_object_foreach(upgrade->other_releases, release, hosts)
     {
         int64_t count = (int64_t)json_array_size(hosts);
-        row_add_detail(row, "%" PRId64 " %s a different release, %s: %s", count,
-                       count == 1 ? "has" : "have", release, list_names(hosts, count, 0, names));
+        row_add_detail(row, "%" PRId64 " %s a different release, %s", count,
+                       count == 1 ? "has" : "have", release);
     }
     if (json_array_size(list) < 2)
         return;
@@ -59,10 +26,9 @@ void checklist_add_differing_binaries(const struct upgrade_report *upgrade, json
         const json_t *group = json_array_get(list, i);
         int64_t count = in_number(group, "count");
         if (!in_bool(group, "ours"))
-            row_add_detail(row, "%" PRId64 " %s %s, sha256 %s...: %s", count,
+            row_add_detail(row, "%" PRId64 " %s %s, sha256 %s...", count,
                            count == 1 ? "has" : "have", has_own ? "a different binary" : "a binary",
-                           in_text(group, "sha256"),
-                           list_names(json_object_get(group, "validators"), count, 0, names));
+                           in_text(group, "sha256"));
     }
     if (has_own && !in_bool(json_array_get(list, 0), "ours"))
         row_add_detail(row, "most others have a different one: compare yours with the release");
@@ -104,13 +70,8 @@ static void add_readiness_row(const struct report_readiness *sums, json_t *rows)
     int64_t total = sums->total, needed = sums->needed;
     bool is_ready = sums->ready >= needed;
     const char *state = total - sums->not_ready.power < needed ? "not ready" : "not known";
-    char names[NAMES_BYTES];
-    json_t *row = row_add(rows, "network", is_ready ? ROW_OK : ROW_OPEN, is_ready ? "ok" : state,
-                          "%s", sums->text);
-    if (*list_names(sums->not_ready.validators, sums->not_ready.count, total, names))
-        row_add_detail(row, "not ready: %s", names);
-    if (*list_names(sums->unknown.validators, sums->unknown.count, total, names))
-        row_add_detail(row, "no report from an agent: %s", names);
+    row_add(rows, "network", is_ready ? ROW_OK : ROW_OPEN, is_ready ? "ok" : state, "%s",
+            sums->text);
 }
 
 static void add_sentries_row(const struct checklist_facts *facts, json_t *rows)
@@ -128,6 +89,7 @@ static void add_sentries_row(const struct checklist_facts *facts, json_t *rows)
 struct stage {
     int64_t power;      /* that has reached it */
     const char *phrase; /* NULL: there is no further stage */
+    bool is_about_blocks;
 };
 
 /* Once the chain has halted, "ready" also counts hosts that still wait for their confirmation. A
@@ -135,38 +97,20 @@ struct stage {
 static struct stage find_next_stage(const struct checklist_facts *facts)
 {
     const struct report_power *power = &facts->upgrade->ladder.power;
-    const struct stage after_start = {power->enrolled, "see new blocks"};
+    const struct stage after_start = {power->enrolled, "have seen a new block", true};
     enum ladder_state state = facts->upgrade->ladder.state;
-    struct stage stage = {power->halted, "have begun the upgrade"};
+    struct stage stage = {.power = power->halted, .phrase = "have begun the upgrade"};
     if (facts->phase == CHECKLIST_AHEAD)
-        return (struct stage){power->ready, "are ready"};
+        return (struct stage){.power = power->ready, .phrase = "are ready"};
     if (state == LADDER_FAILED || state == LADDER_PROVEN)
         return (struct stage){.phrase = NULL};
     if (state == LADDER_AGREEING)
-        stage = (struct stage){power->genesis, "have this node's genesis"};
+        stage = (struct stage){.power = power->genesis, .phrase = "have this node's genesis"};
     else if (state == LADDER_BARRED || state == LADDER_LAUNCHED)
-        stage = (struct stage){power->launched, "have started their node"};
+        stage = (struct stage){.power = power->launched, .phrase = "have started their node"};
     else if (state == LADDER_ENROLLED)
         stage = after_start;
     return facts->is_stuck && stage.power >= power->needed ? after_start : stage;
-}
-
-/* Names those of the missing validators that have an agent, or the others. Of those nothing is
- * known here, and the roll call can count them as back. */
-static void add_missing_names(json_t *row, const json_t *missing, bool has_agent)
-{
-    json_t *some = json_array(), *who;
-    char names[NAMES_BYTES];
-    size_t i;
-    json_array_foreach(missing, i, who)
-    {
-        if (in_bool(who, "agent") == has_agent)
-            json_array_append(some, who);
-    }
-    if (*list_names(some, (int64_t)json_array_size(some), 0, names))
-        row_add_detail(row, "%s: %s", has_agent ? "not there yet" : "no report from an agent",
-                       names);
-    json_decref(some);
 }
 
 /* Adds how far the other agents are, once there is no answer any more. */
@@ -175,7 +119,6 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
     const struct report_power *power = &facts->upgrade->ladder.power;
     const json_t *missing = facts->upgrade->ladder.missing;
     const struct stage stage = find_next_stage(facts);
-    json_t *row = NULL;
     if (facts->upgrade->ladder.makes_blocks && !facts->is_stuck) {
         row_add(rows, "network", ROW_OK, "ok",
                 "the chain makes blocks; the agents of %" PRId64 " of %" PRId64
@@ -183,18 +126,19 @@ static void add_stage_row(const struct checklist_facts *facts, json_t *rows)
                 power->enrolled, power->total);
         return;
     }
-    if (stage.phrase) {
+    if (stage.is_about_blocks && !facts->upgrade->ladder.makes_blocks && stage.power > 0) {
+        row_add(rows, "network", ROW_OPEN, "not known",
+                "this node gets no new blocks; by their agents' reports, %" PRId64 " of %" PRId64
+                " validators have seen one since the halt, which does not show that any come now",
+                stage.power, power->total);
+    } else if (stage.phrase) {
         bool is_enough = stage.power >= power->needed;
-        row = row_add(rows, "network", is_enough ? ROW_OK : ROW_OPEN, is_enough ? "ok" : "waits",
-                      "by their agents' reports, %" PRId64 " of %" PRId64
-                      " validators %s, and %" PRId64 " are needed",
-                      stage.power, power->total, stage.phrase, power->needed);
+        row_add(rows, "network", is_enough ? ROW_OK : ROW_OPEN, is_enough ? "ok" : "waits",
+                "by their agents' reports, %" PRId64 " of %" PRId64 " validators %s, and %" PRId64
+                " are needed",
+                stage.power, power->total, stage.phrase, power->needed);
     } else if (json_array_size(missing) > 0) {
-        row = row_add(rows, "network", ROW_OPEN, "waits", "some have not abandoned this attempt");
-    }
-    if (row) {
-        add_missing_names(row, missing, true);
-        add_missing_names(row, missing, false);
+        row_add(rows, "network", ROW_OPEN, "waits", "some have not abandoned this attempt");
     }
 }
 

@@ -10,6 +10,7 @@
 #include "node/upgrade/missed_fork.h"
 #include "node/upgrade/prepared_image.h"
 #include "node/upgrade/releases.h"
+#include "node/upgrade/rolling_hold.h"
 
 #define TEXT_SET(to, ...) text_fit(to, sizeof(to), __VA_ARGS__)
 
@@ -248,6 +249,8 @@ void checklist_add_host_facts(const struct agent *agent, struct checklist_facts 
         facts->remedy = SHELL_LINE(
             "stagger", "reboot", "--to",
             runtime_traits(agent->runtime)->takes_image ? agent->upgrade->program.image : name);
+    if (upgrade->turn == REPORT_TURN_HELD)
+        facts->remedy = rolling_hold_build_override(agent);
     if (is_lacking || is_unaccepted)
         facts->binary.command = facts->replacement;
     if (upgrade->announced.is_shown)

@@ -14,6 +14,7 @@
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
  *     versions.c     knows where each driver has its versions (versions.h)
+ *     rolling_hold.c  holds a rolling upgrade that has failed on other hosts (rolling_hold.h)
  *     plan_requests.c  ends the requests of a plan that is cancelled or changed
  *     rolling.c      upgrades in turns, while the chain continues
  *     missed_switch.c  finds the upgrade at which the node has halted without the others
@@ -21,6 +22,7 @@
  *     loss.c         follows what an export loses (loss.h)
  *     node_height.c  polls the node, to detect a halt and an attempt's progress
  *     verdict.c      records the outcome of each upgrade in the history (history.h)
+ *     rolling_outcome.c  remembers whether its version has passed its trial here
  *     rolling_installed.c  keeps a rolling plan done when a patch follows it
  *     next_binary.c  prepares the binary that the upgrade needs
  *     prepared_image.c  follows its image on KIRA (prepared_image.h)
@@ -378,7 +380,14 @@ struct upgrade_rolling {
     int64_t again_ms;
     struct fault refusal; /* of the latest request for its turn; "": none */
     uint32_t refusals;    /* in a row */
+    bool is_held;         /* by the failures of others */
 };
+
+/* Returns the fingerprint of the rolling upgrade's plan. */
+static inline uint64_t rolling_compute_fingerprint(const struct upgrade_rolling *rolling)
+{
+    return plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
+}
 
 /* Restores the rolling upgrade and its stage from the journal. */
 void rolling_restore_state(struct agent *agent);
@@ -429,6 +438,22 @@ void rolling_withdraw_confirmation(struct agent *agent);
 void rolling_follow_installation(struct agent *agent);
 /* Returns whether that version was installed, and a patch has replaced it since. */
 bool rolling_is_patched(const struct agent *agent);
+
+/* --- rolling_outcome.c --- */
+
+/* Notes that a turn has stopped the node, if it now installs the rolling upgrade's version. */
+void rolling_outcome_note_stop(struct agent *agent);
+/* Saves and announces the result of that turn, once it has one. */
+void rolling_outcome_poll(struct agent *agent);
+/* Returns the latest result, which can be that of an earlier plan. */
+struct record_outcome rolling_outcome_get(const struct plan_notes *notes);
+/* Writes a failure as it is told to strangers: in ASCII, and without the secrets of URLs. */
+void rolling_outcome_write_error(char error[RECORD_WORDS_MAX + 1], const char *words);
+
+/* --- rolling_hold.c --- */
+
+/* Decides whether the rolling upgrade is held, and if so takes its turn out of the queue. */
+void rolling_hold_poll(struct agent *agent);
 
 /* --- prospect.c --- */
 
@@ -500,6 +525,9 @@ void plan_requests_poll(struct agent *agent);
 /* Does that when the turn has stopped the node. It also ends a request if no node has reported the
  * plans since the agent's start; that one is repeated. */
 void plan_requests_check_before_install(struct agent *agent);
+/* Takes back the rolling upgrade's request, which is made again when it is due. Call it only before
+ * the turn's pause is sent. It does nothing while a maintenance pauses. */
+void plan_requests_put_off(struct agent *agent);
 
 /* --- confirmed.c, confirmed_proposal.c --- */
 

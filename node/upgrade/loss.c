@@ -127,7 +127,15 @@ bool loss_awaits_consent(const struct agent *agent)
     return halt_is_active(halt) && !halt->remote && ladder_awaits_consent(&halt->core);
 }
 
-/* Returns the same of a switch that is only proposed, which the operator can confirm already. */
+bool loss_has_consent(const struct agent *agent)
+{
+    const struct halt *halt = &agent->upgrade->halt;
+    return halt_is_active(halt) && !are_funds_safe(read_stake(agent)) &&
+           is_loss_accepted(agent, halt->core.memory.plan.id);
+}
+
+/* Returns whether a switch that is only proposed will await that consent. The operator can confirm
+ * it already. */
 static bool will_await_consent(const struct agent *agent)
 {
     const struct halt *halt = &agent->upgrade->halt;

@@ -56,6 +56,9 @@ bool loss_is_return_held(const struct agent *agent);
  * loss. It is false for a host that cannot return by itself in any case. */
 bool loss_awaits_consent(const struct agent *agent);
 
+/* Returns whether a return could lose funds, and the operator has accepted that. */
+bool loss_has_consent(const struct agent *agent);
+
 /* Returns whether the attempt has had all its time, and nothing but that consent is lacking. */
 bool loss_is_return_overdue(const struct agent *agent);
 

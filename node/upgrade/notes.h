@@ -6,6 +6,8 @@
  *     release     the release that the binary of a fork names                  rehearse.c
  *     previous    a mended build of the old version, brought during a halt     old_version.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
+ *     tried, outcome   the turn for such a version, and its result               rolling_outcome.c
+ *     heard       what the others have reported of it                           rolling_hold.c
  *     tagged      the image that has the tag of the scheduled plan             prepared_image.c
  *     halt        since when a halt and its situation have lasted             situation_watch.c
  *     accepted    the plans whose loss the operator has accepted               loss.c

@@ -80,6 +80,23 @@ static void end_withdrawn_requests(struct agent *agent)
     agent_save_record(agent);
 }
 
+void plan_requests_put_off(struct agent *agent)
+{
+    struct requests *requests = &agent->owner.requests;
+    const uint64_t plan = rolling_compute_fingerprint(&agent->upgrade->rolling);
+    struct request_plans others = agent->upgrade->standing.plans;
+    others.scheduled = others.scheduled == plan ? 0 : others.scheduled;
+    others.current = others.current == plan ? 0 : others.current;
+    const struct request *own = requests_find_withdrawn(requests, &others);
+    if (!own || own->plan != plan || !can_end_requests(&agent->core.memory) ||
+        (!requests_keep_version(requests, &others) && !runtime_aim(agent->runtime, "", NULL)))
+        return;
+    rolling_repeat_request(agent, plan);
+    if (requests_end_withdrawn(requests, &others))
+        cancel_turn(agent);
+    agent_save_record(agent);
+}
+
 /* Makes the turn a plain restart if the operator has asked for the rolling upgrade's version, and
  * its folder still has the download for a plan that was withdrawn. */
 static void keep_out_withdrawn_binary(struct agent *agent)

@@ -20,6 +20,9 @@ static void add_validator(struct prospect *prospect, enum outlook_part part, jso
     outlook_count(&prospect->tally, part, in_number(who, "power"));
     if (in_bool(who, "me"))
         prospect->own = part;
+    if (!prospect->parts)
+        prospect->parts = json_object();
+    json_set(prospect->parts, in_text(who, "address"), json_integer(part));
     if (!prospect->called[part])
         prospect->called[part] = json_array();
     if (json_array_size(prospect->called[part]) < LISTED_MAX)
@@ -353,6 +356,7 @@ void prospect_free(struct prospect *prospect)
         json_decref(prospect->called[part]);
     for (int doubt = 0; doubt < DOUBT_COUNT; doubt++)
         json_decref(prospect->unchecked[doubt]);
+    json_decref(prospect->parts);
     json_decref(prospect->releases);
     *prospect = (struct prospect){.name = NULL};
 }

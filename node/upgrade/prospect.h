@@ -40,6 +40,7 @@ struct prospect {
     struct rehearsal_text untried;      /* why the new version has not passed here, or "" */
     enum outlook_part own;              /* of this validator */
     json_t *called[OUTLOOK_PART_COUNT]; /* the first validators of each part, or NULL */
+    json_t *parts;                      /* the part of each, by its address; or NULL */
     json_t *unchecked[DOUBT_COUNT];     /* the validators with each doubt, or NULL */
     bool is_fork;
     const char *release; /* that counts for a fork, if the hosts have several; otherwise NULL */
@@ -69,11 +70,13 @@ struct problem prospect_make_problem(const struct prospect *prospect);
 /* Returns the command that this host's operator types first. */
 struct shell_line prospect_advise(const struct prospect *prospect);
 /* These give the same in parts, for the checklist: the answer without the upgrade's name, a new
- * array with a sentence for each cause and for what was not checked, and the command that saves or
+ * array that counts the validators of each cause and of what was not checked, and the command that saves or
  * cancels a plan that is in trouble, which can be empty. */
 const char *prospect_explain_answer(const struct prospect *prospect, char text[PROSPECT_TEXT_MAX]);
 json_t *prospect_list_causes(const struct prospect *prospect);
 struct shell_line prospect_advise_on_plan(const struct prospect *prospect);
+/* Returns whether other agents would report on this upgrade, and this one would hear them. */
+bool prospect_can_hear_reports(const struct prospect *prospect);
 /* Returns whether only first tries, or this host's rehearsal, keep the answer from being known. */
 bool prospect_awaits_tries(const struct prospect *prospect);
 /* Returns the key outlook as a new value, which is null if there is nothing to answer. */

@@ -8,8 +8,8 @@
 #include "node/upgrade/prospect.h"
 #include "proto/base/shown.h"
 
-#define NAMED_MAX 4   /* of each cause, in a sentence */
-#define LISTED_MAX 80 /* the same in the checklist */
+#define NAMED_MAX 4 /* of each cause, in a sentence */
+#define COUNTED 0   /* the checklist names none, since the table of validators follows it */
 #define JAIL_ADVICE "; a jailed validator cannot unpause, and needs a proposal that unjails it"
 #define NEEDED_BACK                                                                                \
     "the upgrade cannot spare this validator, so end its maintenance before the height"
@@ -35,7 +35,7 @@ static const struct cause {
 };
 #define CAUSE_COUNT (sizeof causes / sizeof *causes)
 
-static bool can_hear_reports(const struct prospect *prospect)
+bool prospect_can_hear_reports(const struct prospect *prospect)
 {
     if (prospect->lacks_agent || prospect->lacks_gossip)
         return false;
@@ -46,7 +46,7 @@ static bool can_hear_reports(const struct prospect *prospect)
  * a missing one says nothing about them. */
 static bool is_cause_named(const struct prospect *prospect, enum outlook_part part)
 {
-    if (part == OUTLOOK_SILENT && !can_hear_reports(prospect))
+    if (part == OUTLOOK_SILENT && !prospect_can_hear_reports(prospect))
         return false;
     return prospect->tally.count[part] > 0 &&
            !(part == OUTLOOK_LEAVING && prospect->timing.is_vote_open);
@@ -142,7 +142,7 @@ static void write_grounds(FILE *out, const struct prospect *prospect)
         fputs("; this agent hears no reports, since its gossip is off", out);
     else if (prospect->is_alone)
         fputs("; this agent is connected to no other", out);
-    else if (!prospect->lacks_agent && !can_hear_reports(prospect))
+    else if (!prospect->lacks_agent && !prospect_can_hear_reports(prospect))
         fputs("; this agent hears no reports", out);
     if (prospect->tally.are_votes_unknown)
         fputs("; the votes could not be read", out);
@@ -173,7 +173,9 @@ static void write_names(FILE *out, const json_t *list, size_t count, uint32_t mo
         else
             fprintf(out, "%.8s", in_text(who, "address"));
     }
-    if (count > most)
+    if (most == COUNTED)
+        fprintf(out, "%zu validator%s", count, count == 1 ? "" : "s");
+    else if (count > most)
         fprintf(out, " and %zu more", count - most);
 }
 
@@ -325,18 +327,18 @@ json_t *prospect_list_causes(const struct prospect *prospect)
 {
     const struct shell_line command = prospect_advise_on_plan(prospect);
     json_t *list = json_array();
-    char text[LISTED_MAX * 40];
+    char text[PROSPECT_TEXT_MAX];
     FILE *out;
     if (prospect->is_needed_back)
         (void)json_array_append_new(list, json_string(NEEDED_BACK));
     if (do_releases_differ(prospect) && (out = open_text(text, sizeof text))) {
-        write_releases(out, prospect, LISTED_MAX / 4);
+        write_releases(out, prospect, COUNTED);
         append_text(list, out, text);
     }
     for (const struct cause *cause = causes; cause < causes + CAUSE_COUNT; cause++) {
         if (!does_cause_matter(prospect, cause) || !(out = open_text(text, sizeof text)))
             continue;
-        write_cause(out, prospect, cause, LISTED_MAX);
+        write_cause(out, prospect, cause, COUNTED);
         if (cause->part == OUTLOOK_BLOCKING || cause->part == OUTLOOK_FAILED)
             fputs(get_advice(prospect, cause), out);
         append_text(list, out, text);
@@ -344,7 +346,7 @@ json_t *prospect_list_causes(const struct prospect *prospect)
     for (enum prospect_doubt doubt = 0; doubt < DOUBT_COUNT; doubt++) {
         if (!prospect->unchecked[doubt] || !(out = open_text(text, sizeof text)))
             continue;
-        write_unchecked(out, prospect, "", doubt, LISTED_MAX);
+        write_unchecked(out, prospect, "", doubt, COUNTED);
         append_text(list, out, text);
     }
     if (prospect_get_answer(prospect) != OUTLOOK_WILL_NOT || prospect->is_needed_back ||

@@ -170,6 +170,28 @@ bool readiness_read_statement(const struct agent *agent, const uint8_t address[A
     return false;
 }
 
+struct statement readiness_read_about(const struct agent *agent,
+                                      const struct upgrade_report *upgrade,
+                                      const uint8_t address[ADDRESS_SIZE])
+{
+    uint8_t plan[STATEMENT_PLAN_SIZE];
+    struct statement statement = {};
+    if (upgrade->subject == REPORT_LADDER)
+        memcpy(plan, agent->upgrade->halt.core.memory.plan.id, sizeof plan);
+    else if (is_upgrade_at_height(agent, upgrade))
+        compute_plan_id(upgrade, plan);
+    else
+        return statement;
+    (void)readiness_read_statement(agent, address, plan, &statement);
+    return statement;
+}
+
+bool readiness_is_record_recent(const struct agent *agent, const uint8_t address[ADDRESS_SIZE])
+{
+    struct record record;
+    return read_recent_record(agent, address, agent->upgrade->halt.core.memory.plan.id, &record);
+}
+
 /* A binary that is not tried before the confirmation keeps its agent in PREPARING. */
 static enum outlook_part classify_host(enum roll_word word, unsigned missing)
 {

@@ -66,4 +66,12 @@ enum outlook_part readiness_classify(const struct agent *agent, const uint8_t ad
 bool readiness_read_statement(const struct agent *agent, const uint8_t address[ADDRESS_SIZE],
                               const uint8_t plan[STATEMENT_PLAN_SIZE], struct statement *statement);
 
+/* Returns that statement about the report's upgrade. */
+struct statement readiness_read_about(const struct agent *agent,
+                                      const struct upgrade_report *upgrade,
+                                      const uint8_t address[ADDRESS_SIZE]);
+
+/* Returns whether the validator has a record that is recent enough to be shown. */
+bool readiness_is_record_recent(const struct agent *agent, const uint8_t address[ADDRESS_SIZE]);
+
 #endif

@@ -70,7 +70,9 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
     const char *state = "not ready: ";
     bool is_refused = ready && !asks && *rolling->refusal.text;
 
-    if (is_refused) {
+    if (ready && rolling->is_held) {
+        state = "held, since other validators have undone it";
+    } else if (is_refused) {
         needs = rolling_get_lasting_refusal(agent);
         state = *needs ? state : "its turn was refused, and is requested again";
     } else if (ready) {
@@ -85,6 +87,8 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
              when, *agent->node.missed ? ", and the others have continued without this node" : "",
              state, needs);
     report->turn = ready && !asks && !is_refused ? REPORT_TURN_REQUESTED : REPORT_TURN_WAITS;
+    if (rolling->is_held)
+        report->turn = REPORT_TURN_HELD;
     if (*agent->node.missed)
         report->turn = REPORT_TURN_MISSED;
     enum ready_state binary = services_are_pulling_images(agent->node.services)

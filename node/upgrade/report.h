@@ -47,6 +47,7 @@ enum report_subject {
 enum report_turn {
     REPORT_TURN_ABSENT, /* the plan is not a rolling one */
     REPORT_TURN_WAITS,
+    REPORT_TURN_HELD, /* since its version has failed on other hosts */
     REPORT_TURN_REQUESTED,
     REPORT_TURN_MISSED,
     REPORT_TURN_FAILED,

@@ -6,7 +6,7 @@ static const char *const turn_names[REPORT_TURN_COUNT] = {
     [REPORT_TURN_ABSENT] = "",       [REPORT_TURN_WAITS] = "waits",
     [REPORT_TURN_MISSED] = "missed", [REPORT_TURN_REQUESTED] = "requested",
     [REPORT_TURN_FAILED] = "failed", [REPORT_TURN_DONE] = "done",
-    [REPORT_TURN_NEEDLESS] = "none"};
+    [REPORT_TURN_NEEDLESS] = "none", [REPORT_TURN_HELD] = "waits"};
 
 static const char *const arming_names[ARMING_COUNT] = {[ARMING_ABSENT] = "",
                                                        [ARMING_WAITS] = "arming",

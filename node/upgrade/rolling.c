@@ -68,11 +68,6 @@ void rolling_restore_state(struct agent *agent)
 
 /* --- the plan --- */
 
-static uint64_t compute_fingerprint(const struct upgrade_rolling *rolling)
-{
-    return plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
-}
-
 /* Returns whether the plan has the name and time of the rolling upgrade, even of a withdrawn
  * one. */
 static bool has_name_and_time(const struct upgrade_rolling *rolling, const struct query_plan *plan)
@@ -139,7 +134,7 @@ void rolling_check_plan(struct agent *agent)
     if (!*rolling->name)
         return;
     complete_earlier_state(agent);
-    uint64_t fingerprint = compute_fingerprint(rolling);
+    uint64_t fingerprint = rolling_compute_fingerprint(rolling);
     requests_assign_plan(&agent->owner.requests, next_binary_get_target(agent), fingerprint);
     if (request_plans_include(&agent->upgrade->standing.plans, fingerprint))
         return;
@@ -218,7 +213,7 @@ static void follow_rolling_plan(struct agent *agent)
         next_binary_read_plan(agent, plan);
     if (agent->upgrade->program.unneeded && !upgrade_services_have_work(agent, plan))
         return; /* it is all the operator's to change */
-    if (compute_fingerprint(rolling) == plan_compute_fingerprint(plan) ||
+    if (rolling_compute_fingerprint(rolling) == plan_compute_fingerprint(plan) ||
         !runtime_target_is_valid(plan->name) || chain_upgrade_time(plan).ms == INSTANT_NEVER.ms)
         return;
     bool is_changed = changes_withdrawn_plan(rolling, plan) && !*agent->node.missed;
@@ -268,7 +263,7 @@ enum ready_state rolling_get_binary_state(const struct agent *agent, const char 
 bool rolling_has_withdrawn_binary(const struct agent *agent)
 {
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    return *rolling->name && agent->upgrade->program.plan == compute_fingerprint(rolling) &&
+    return *rolling->name && agent->upgrade->program.plan == rolling_compute_fingerprint(rolling) &&
            next_binary_is_outdated(agent, rolling->name);
 }
 
@@ -421,7 +416,7 @@ static void request_upgrade_turn(struct agent *agent)
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     struct fault fault;
     rolling->again_ms = zclock_mono() + AGAIN_MS;
-    if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, compute_fingerprint(rolling),
+    if (!agent->callbacks.turn(agent, REQUEST_OF_PLAN, rolling_compute_fingerprint(rolling),
                                next_binary_get_target(agent), &fault))
         rolling_note_refusal(agent, fault.text);
 }
@@ -429,7 +424,7 @@ static void request_upgrade_turn(struct agent *agent)
 void rolling_repeat_request(struct agent *agent, uint64_t plan)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    if (rolling->stage != ROLLING_ASKED || compute_fingerprint(rolling) != plan)
+    if (rolling->stage != ROLLING_ASKED || rolling_compute_fingerprint(rolling) != plan)
         return;
     rolling->stage = ROLLING_GO;
     save_rolling_state(agent);
@@ -440,7 +435,8 @@ void rolling_repeat_request(struct agent *agent, uint64_t plan)
 static bool is_upgrade_turn_requested(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    const struct request_plans own = {.scheduled = compute_fingerprint(&agent->upgrade->rolling)};
+    const struct request_plans own = {.scheduled =
+                                          rolling_compute_fingerprint(&agent->upgrade->rolling)};
     return (m->errand == ERRAND_REBOOT || m->later_ms > 0) &&
            strcmp(runtime_target(agent->runtime), next_binary_get_target(agent)) == 0 &&
            !requests_find_withdrawn(&agent->owner.requests, &own) &&
@@ -499,7 +495,7 @@ void rolling_request_if_due(struct agent *agent)
         save_rolling_state(agent);
     } else if (agent->core.memory.errand != ERRAND_NONE) {
         rolling_forget_refusal(agent); /* ours follows at once, even if this one fails */
-    } else if (rolling_is_allowed(agent) && rolling_is_ready(agent, &needs) &&
+    } else if (rolling_is_allowed(agent) && !rolling->is_held && rolling_is_ready(agent, &needs) &&
                zclock_mono() >= rolling->again_ms)
         request_upgrade_turn(agent);
 }

@@ -7,16 +7,12 @@
 
 #define NOTE "installed"
 
-static uint64_t compute_fingerprint(const struct upgrade_rolling *rolling)
-{
-    return plan_combine_fingerprint(rolling->name, rolling->time_s, rolling->content);
-}
-
 /* Returns the note if it is about the present rolling plan, or else NULL. */
 static const json_t *find_note(const struct upgrade *upgrade)
 {
     const json_t *note = plan_notes_get(&upgrade->notes, NOTE);
-    return in_fingerprint(note, "plan") == compute_fingerprint(&upgrade->rolling) ? note : NULL;
+    return in_fingerprint(note, "plan") == rolling_compute_fingerprint(&upgrade->rolling) ? note
+                                                                                          : NULL;
 }
 
 /* Returns whether the driver knows the plan's version by the plan's name. */
@@ -51,7 +47,7 @@ void rolling_follow_installation(struct agent *agent)
     if (is_installed && !find_note(upgrade))
         plan_notes_put(&upgrade->notes, NOTE,
                        json_pack("{s:o, s:o}", "plan",
-                                 json_fingerprint(compute_fingerprint(&upgrade->rolling)),
+                                 json_fingerprint(rolling_compute_fingerprint(&upgrade->rolling)),
                                  "previous", json_text(runtime_way_back(agent->runtime))),
                        NULL);
     else if (!is_installed && !rolling_is_patched(agent))

@@ -91,6 +91,7 @@ void upgrade_poll(struct agent *agent)
     plan_requests_poll(agent);
     prospect_refresh_records(agent);
     loss_poll(agent);
+    rolling_outcome_poll(agent);
     if (upgrade_mode(agent) == UPGRADE_OFF)
         return;
     if (upgrade->at_height.plan.height == 0)
@@ -102,6 +103,7 @@ void upgrade_poll(struct agent *agent)
     prospect_poll_note(agent);
     releases_poll(agent);
     upgrade_services_poll(agent);
+    rolling_hold_poll(agent);
     rolling_request_if_due(agent);
 }
 
@@ -109,15 +111,24 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
 {
     if (!agent->upgrade->timed || !agent->runtime || step != agent->core.memory.step)
         return;
-    if (step == STEP_STOP)
+    if (step == STEP_STOP) {
         plan_requests_check_before_install(agent);
-    else if (step == STEP_REINIT)
+        rolling_outcome_note_stop(agent);
+    } else if (step == STEP_REINIT) {
         missed_switch_note_install(agent);
+    }
 }
 
 void upgrade_on_gossip(struct agent *agent, bool first)
 {
     halt_on_gossip(&agent->upgrade->halt, first);
+    if (!first) /* before the next block can bring a permit */
+        rolling_hold_poll(agent);
+}
+
+void upgrade_write_record(const struct agent *agent, struct record *record)
+{
+    record->outcome = rolling_outcome_get(&agent->upgrade->notes);
 }
 
 /* --- the operator's commands --- */

@@ -47,6 +47,9 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 /* Handles new records from the other agents. `first` means that gossip has just begun. */
 void upgrade_on_gossip(struct agent *agent, bool first);
 
+/* Writes the outcome of the latest rolling plan into this agent's record. */
+void upgrade_write_record(const struct agent *agent, struct record *record);
+
 /* Runs the operator's command "go", "retry", "trust" or "give-up", or the request
  * "repeat-rehearsal" of `stagger upgrade rehearse`, and returns the answer. "repeat-test" has the
  * next poll test an image again that was missing or unfit. */

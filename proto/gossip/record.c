@@ -12,6 +12,8 @@
 #define FIELDS_AT (SEQUENCE_AT + 8)
 #define HEAD_SIZE (8 + HASH_SIZE)
 #define DIGEST_SIZE (1 + HASH_SIZE)
+#define OUTCOME_SIZE (8 + 1) /* without its text, as is the next */
+#define PROGRESS_SIZE (8 + 2 + RECORD_BINARY_SIZE)
 
 enum tag {
     TAG_CHARTER = 1,
@@ -26,14 +28,16 @@ enum tag {
     TAG_DOMAIN,
     TAG_QUIET,
     TAG_VERDICT,
+    TAG_OUTCOME,
+    TAG_PROGRESS,
 };
 
 /* R2: of each field its tag, its size and its value. */
 #define FIELDS_MAX                                                                                 \
-    (2 * TAG_VERDICT + 4 + 1 + RECORD_PLAN_MAX + 8 + RECORD_SOFTWARE_MAX +                         \
+    (2 * TAG_PROGRESS + 4 + 1 + RECORD_PLAN_MAX + 8 + RECORD_SOFTWARE_MAX +                         \
      RECORD_DIGESTS_MAX * DIGEST_SIZE + 1 + RECORD_FAILURE_MAX + HEAD_SIZE +                       \
      RECORD_ENDPOINTS_MAX * (1 + RECORD_ENDPOINT_MAX) + RECORD_DOMAIN_MAX + 1 +                    \
-     RECORD_VERDICT_MAX)
+     RECORD_VERDICT_MAX + OUTCOME_SIZE + PROGRESS_SIZE)
 static_assert(FIELDS_AT + FIELDS_MAX + RECORD_SIGNATURE_SIZE <= RECORD_MAX, "any record fits");
 
 /* --- what both directions demand --- */
@@ -124,6 +128,8 @@ static bool check_record(const struct record *r, struct fault *fault)
            check_text(r->plan, sizeof r->plan, "plan", fault) &&
            check_text(r->software, sizeof r->software, "software", fault) &&
            check_text(r->domain, sizeof r->domain, "domain", fault) && check_failure(r, fault) &&
+           check_text(r->outcome.error, sizeof r->outcome.error, "outcome", fault) &&
+           check_text(r->progress.error, sizeof r->progress.error, "progress", fault) &&
            check_digests(r, fault) && check_endpoints(r, fault);
 }
 
@@ -194,6 +200,39 @@ static void put_endpoints(uint8_t **to, const struct record *r)
     put_field(to, TAG_ENDPOINTS, out, size);
 }
 
+static void put_outcome(uint8_t **to, const struct record_outcome *outcome, size_t text_room)
+{
+    uint8_t out[OUTCOME_SIZE + RECORD_WORDS_MAX], *at = out;
+    put_number(&at, outcome->plan, 8);
+    put_number(&at, outcome->result, 1);
+    put_piece(&at, outcome->error, strnlen(outcome->error, text_room));
+    put_field(to, TAG_OUTCOME, out, outcome->plan == 0 ? 0 : (size_t)(at - out));
+}
+
+static void put_progress(uint8_t **to, const struct record_progress *progress, size_t text_room)
+{
+    uint8_t out[PROGRESS_SIZE + RECORD_WORDS_MAX], *at = out;
+    put_number(&at, progress->plan, 8);
+    put_number(&at, progress->stage, 1);
+    put_number(&at, progress->marks, 1);
+    put_piece(&at, progress->binary, RECORD_BINARY_SIZE);
+    put_piece(&at, progress->error, strnlen(progress->error, text_room));
+    put_field(to, TAG_PROGRESS, out, progress->plan == 0 ? 0 : (size_t)(at - out));
+}
+
+/* Writes the last two fields into `room` bytes. Each text gets at least half of what is free. */
+static void put_plan_fields(uint8_t **to, const struct record *r, size_t room)
+{
+    size_t outcome = r->outcome.plan ? strlen(r->outcome.error) : 0;
+    size_t progress = r->progress.plan ? strlen(r->progress.error) : 0;
+    room -= (r->outcome.plan ? 2U + OUTCOME_SIZE : 0) + (r->progress.plan ? 2U + PROGRESS_SIZE : 0);
+    size_t granted = room - (progress < room / 2 ? progress : room / 2);
+    if (outcome + progress > room && outcome > granted)
+        outcome = granted;
+    put_outcome(to, &r->outcome, outcome);
+    put_progress(to, &r->progress, room - outcome);
+}
+
 static void put_fields(uint8_t **to, const struct record *r)
 {
     put_whole(to, TAG_CHARTER, r->charter);
@@ -233,6 +272,7 @@ size_t record_encode(const struct record *record, uint8_t bytes[RECORD_MAX], str
     to += RECORD_BINDING_SIZE;
     put_number(&to, record->sequence, 8);
     put_fields(&to, record);
+    put_plan_fields(&to, record, RECORD_MAX - RECORD_SIGNATURE_SIZE - (size_t)(to - bytes));
     size_t size = (size_t)(to - bytes);
     store_number(bytes + SIZE_AT, size + RECORD_SIGNATURE_SIZE, 2);
     return size;
@@ -262,6 +302,26 @@ static void take_endpoints(const uint8_t *bytes, size_t size, struct record *r)
         take_text(bytes + 1, bytes[0], r->endpoints[r->endpoint_count++], RECORD_ENDPOINT_MAX + 1);
         bytes += 1 + bytes[0];
     }
+}
+
+static void take_outcome(const uint8_t *bytes, size_t size, struct record_outcome *outcome)
+{
+    if (size < OUTCOME_SIZE)
+        return;
+    outcome->plan = take_number(&bytes, 8);
+    outcome->result = take_number(&bytes, 1) & UINT8_MAX;
+    take_text(bytes, size - OUTCOME_SIZE, outcome->error, sizeof outcome->error);
+}
+
+static void take_progress(const uint8_t *bytes, size_t size, struct record_progress *progress)
+{
+    if (size < PROGRESS_SIZE)
+        return;
+    progress->plan = take_number(&bytes, 8);
+    progress->stage = take_number(&bytes, 1) & UINT8_MAX;
+    progress->marks = take_number(&bytes, 1) & UINT8_MAX;
+    take_piece(&bytes, progress->binary, RECORD_BINARY_SIZE);
+    take_text(bytes, size - PROGRESS_SIZE, progress->error, sizeof progress->error);
 }
 
 /* The value has a byte at least. */
@@ -309,6 +369,12 @@ static void take_field(enum tag tag, const uint8_t *value, size_t size, struct r
         r->verdict_size = size < RECORD_VERDICT_MAX ? (uint32_t)size : RECORD_VERDICT_MAX;
         memcpy(r->verdict, value, r->verdict_size);
         break;
+    case TAG_OUTCOME:
+        take_outcome(value, size, &r->outcome);
+        break;
+    case TAG_PROGRESS:
+        take_progress(value, size, &r->progress);
+        break;
     }
 }
 
@@ -320,7 +386,7 @@ static const uint8_t *take_fields(const uint8_t *at, const uint8_t *end, struct 
         if (end - at < 3 || at[0] <= last || at[1] == 0 || at[1] > end - at - 2)
             return NULL;
         last = at[0];
-        if (last > TAG_VERDICT)
+        if (last > TAG_PROGRESS)
             continue;
         take_field((enum tag)last, at + 2, at[1], r);
         known = at + 2 + at[1];

@@ -35,7 +35,8 @@
  * skipped, kept and covered by the signature, so that later versions can say more.
  *
  *   R1 record_decode() accepts nothing that record_seal() could not have written, unknown tags aside.
- *   R2 no record is longer than RECORD_MAX, whatever its fields hold.
+ *   R2 no record is longer than RECORD_MAX, whatever its fields hold: the texts of the outcome and the progress
+ *      are cut to the room that the other fields leave.
  *
  * Memory: plain values; nothing here allocates beyond OpenSSL's own.
  */
@@ -63,6 +64,8 @@
 #define RECORD_DIGESTS_MAX 4
 #define RECORD_ENDPOINTS_MAX 2
 #define RECORD_VERDICT_MAX 112
+#define RECORD_WORDS_MAX 160
+#define RECORD_BINARY_SIZE 4
 #define RECORD_DOCUMENT_MAX 1024 /* of record_document() with its terminator */
 #define RECORD_PREFIX_MAX 32     /* of bech32 addresses, with its terminator */
 
@@ -108,6 +111,21 @@ enum record_failure {
     RECORD_FAILURE_OTHER,  /* the text says what; also what a later version may add */
 };
 
+/* What has become of a rolling plan's version on the author's host. */
+struct record_outcome {
+    uint64_t plan;  /* its fingerprint; 0: there is no outcome */
+    uint8_t result; /* enum spread_result, or what a later version may add */
+    char error[RECORD_WORDS_MAX + 1];
+};
+
+/* How far the author's host is with the upgrade that it follows. It is only shown. */
+struct record_progress {
+    uint64_t plan;        /* 0: there is no progress */
+    uint8_t stage, marks; /* GOSSIP.md, section 5 */
+    uint8_t binary[RECORD_BINARY_SIZE]; /* the first of the prepared binary's SHA-256, or zeros */
+    char error[RECORD_WORDS_MAX + 1];
+};
+
 /* A record as its author means it. Texts are printable ASCII; "" is none. */
 struct record {
     struct record_binding binding;
@@ -129,6 +147,8 @@ struct record {
     bool quiet; /* only blocks seen or the sequence have changed: not worth a push */
     uint8_t verdict[RECORD_VERDICT_MAX]; /* of an upgrade: statement.h */
     uint32_t verdict_size;
+    struct record_outcome outcome;
+    struct record_progress progress;
 };
 
 /* What ranks a record, read without decoding the rest. */

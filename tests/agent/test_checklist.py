@@ -69,7 +69,8 @@ class Kira(outlook.Network):
         self.type(self.agents[2], "upgrade go")
         views = expect_rows(self.agent, "ahead", rehearsal="passed", network="ok")
         self.assertEqual({row["level"] for row in views.checklist["rows"]}, {"ok"})
-        self.assertEqual(views.get_row("network")["details"], ["not confirmed: validator-3"])
+        self.assertEqual(views.get_row("network")["details"], ["not confirmed: 1 validator"])
+        self.assertEqual(views.list_calls(), {"validator-3": "not confirmed"})
 
         expect_rows(self.agent, "running", progress="on trial", binary=None, fallback=None)
         self.type(self.agents[3], "upgrade go")
@@ -82,7 +83,7 @@ class Kira(outlook.Network):
         views = expect_rows(self.agent, "running", confirmation="missing", network="waits")
         type_command(self.agent, views, "confirmation")
         views = expect_rows(self.agent, "running", progress="stuck", network="waits")
-        self.assertRegex(views.upgrade_status, r"not there yet: (validator-[123](, |\n)){3}")
+        self.assertEqual(views.list_calls(), {f"validator-{n}": "not confirmed" for n in (1, 2, 3)})
 
     def test_a_version_that_fails_its_rehearsal(self) -> None:
         self.start_agents()

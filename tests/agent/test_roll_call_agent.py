@@ -147,7 +147,8 @@ class Night(unittest.TestCase):
         self.assertRegex(
             agent.command("upgrade", "status")[1],
             r"network +not known +1 of 4 validators is ready.*\n +binary or host not ready: "
-            r"validator-1\n +no report from an agent: validator-[23], validator-[23]\n",
+            r"1 validator\n +no report from an agent: 2 validators\n(.*\n)*  ! validator-1 .* not ready\n"
+            r"(  ! validator-[23] .* not known\n){2}",
         )
         metrics = self.read_metrics()
         self.assertEqual(
@@ -158,7 +159,7 @@ class Night(unittest.TestCase):
             ["10", "10", "20"],
         )
         self.assertEqual(metrics["stagger_upgrade_power"], "40")
-        self.read_page("body", r"1 of 4 validators[^]*not ready: validator-1\s", "before")
+        self.read_page("body", r"1 of 4 validators[^]*validator-1\s.*\s*not ready", "before")
 
     def test_an_upgrade_from_readiness_to_the_first_block(self) -> None:
         seeds: list[str] = []

@@ -127,7 +127,7 @@ class Outlook(Network):
         self.assertIn("if proposal 1 takes effect", self.type(self.agent, "upgrade go"))
         self.wait_for_outlook("stops", *["unconfirmed"] * 3)
         self.assertEqual(self.agent.status()["upgrade"]["power"]["ready"], 1)
-        self.assertRegex(self.type(self.agent, "upgrade status"), "not confirmed: .*validator-2")
+        self.assertRegex(self.type(self.agent, "upgrade status"), "! validator-2 .* not confirmed")
         self.wait_for(lambda _: self.list_levels("few-ready"))
         self.type(self.agents[1], "upgrade go")
         self.wait_for(lambda _: "critical" in self.list_levels("few-ready"))

@@ -12,6 +12,7 @@ from .networks.leftovers import LEFTOVER_SEEDS, draw_leftover_story
 from .networks.outlook import OUTLOOK_SEEDS, draw_outlook_story
 from .networks.pool import POOL_SEEDS, draw_pool_story
 from .networks.rehearsal import REHEARSAL_SEEDS, draw_rehearsal_story
+from .networks.spread import SPREAD_SEEDS, draw_spread_story
 from .networks.story import (
     FIRST_SEED,
     draw_fixed_fork_story,
@@ -116,6 +117,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_outlook_story(seed)
     if seed in COUNT_SEEDS:
         return draw_count_story(seed)
+    if seed in SPREAD_SEEDS:
+        return draw_spread_story(seed)
     if seed in POOL_SEEDS:
         return draw_pool_story(seed)
     if seed in REHEARSAL_SEEDS:

@@ -12,7 +12,7 @@ from typing import Any
 from tests import SOURCE
 from tests.manual.pictures import create_server
 from tests.support.browser import Browser, find_chromium
-from tests.support.mock_agents import answer
+from tests.support.mock_agents import answer, make_validator_row
 from tests.support.net import skip
 
 WIDTHS = (390, 1280)
@@ -213,6 +213,20 @@ class Page(unittest.TestCase):
     def test_a_checklist_is_shown_as_the_agent_has_it(self) -> None:
         checklist = {"name": "v2", "kind": "fork", "phase": "ahead", "rows": ROWS}
         self.assertRegex(self.show(make_state() | {"checklist": checklist}), ROWS_TEXT)
+
+    def test_the_table_of_validators_quotes_failures_and_folds(self) -> None:
+        checklist = {"name": "v2", "kind": "rolling", "phase": "ahead", "rows": []}
+        rows = [
+            make_validator_row("anna", "undone", call=True, failure=HOSTILE),
+            make_validator_row("bert", "not known", running=None, prepared=None),
+            *(make_validator_row(f"well-{number}", "ready", well=True) for number in range(20)),
+        ]
+        table = {"rows": rows, "count": len(rows), "folded": 20}
+        text = self.show(make_state() | {"checklist": checklist, "validators": table})
+        self.assertRegex(text, r"anna\s+yes\s+v1\s+v2\s+given\s+undone\s+It reports")
+        self.assertRegex(text, r"bert\s+yes\s+not known\s+not known\s+given\s+not known\s+20 val")
+        self.assertEqual(self.read("#roster q"), [HOSTILE])
+        self.assertNotIn("well-0", text)
 
     def test_words_of_others_stay_in_their_elements_and_each_field_stands_once(self) -> None:
         told = make_problem(

@@ -12,7 +12,7 @@ import threading
 import unittest
 from typing import Any
 
-from tests.support.mock_agents import BRING, answer_in_failed_upgrade
+from tests.support.mock_agents import BRING, answer_in_failed_upgrade, make_validator_row
 
 STAGGER = os.environ.get("STAGGER", "")
 
@@ -65,6 +65,29 @@ class Status(unittest.TestCase):
         lines = self.say(told["upgrade"], checklist=told["checklist"], roll_call=call)
         self.assertEqual(lines[1], "progress stuck v2 waits; call them")
         self.assertRegex(lines[3], "missing 45 % bert")
+
+    def test_the_table_of_validators_quotes_failures_and_folds(self) -> None:
+        told = answer_in_failed_upgrade()
+        rows = [
+            make_validator_row("anna\x1b[2J", "undone", call=True, failure="panic: no"),
+            make_validator_row("bert", "not known", running=None, prepared=None, consent="missing"),
+            make_validator_row("carl", "ready", prepared="", me=True, unchecked=["sentries"]),
+            *(make_validator_row(f"well-{number}", "ready", well=True) for number in range(20)),
+        ]
+        table = {"rows": rows, "count": len(rows), "folded": 20}
+        lines = self.say(told["upgrade"], checklist=told["checklist"], validators=table)
+        self.assertEqual(
+            lines[lines.index("") + 1 :],
+            [
+                "VALIDATOR VOTE RUNNING PREPARED CONSENT READINESS",
+                "! anna?[2J yes v1 v2 given undone",
+                'it reports "panic: no"',
+                "bert yes not known not known missing not known",
+                "carl (you) yes v1 none given ready; not checked: sentries",
+                "and 20 validators that are well; --json lists all",
+                "! needs a call",
+            ],
+        )
 
     def test_other_kinds(self) -> None:
         self.assertEqual(self.say(None), ["no upgrade is scheduled"])

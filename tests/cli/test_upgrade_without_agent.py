@@ -169,6 +169,7 @@ class Kira(unittest.TestCase):
         _, said, _ = run_stagger("upgrade", "status", "--node", url)
         self.assertRegex(said, r"^upgrade v2 comes at \S+, in about 2h\n")
         self.assertIn("DANGER: 1 of these is PAUSED", said)
+        self.assertRegex(said, "READINESS\n  ! validator-1 +none +not known +not known +stops the")
         self.assertRegex(said, "outlook .* will not continue.*validator-1.*cancel-upgrade")
         self.assertIn("old_chain_id is a-slip-1, but this chain is kira-devnet-1", said)
 

@@ -46,6 +46,7 @@ endforeach()
 stagger_test(test_limits SOURCES test_limits.c LIBS stagger_node)
 stagger_test(test_gossip_key SOURCES test_gossip_key.c LIBS stagger_node)
 stagger_test(test_messages SOURCES test_messages.c LIBS stagger_node)
+stagger_test(test_roster SOURCES test_roster.c LIBS stagger_node)
 stagger_test(test_problem SOURCES test_problem.c LIBS stagger_node)
 stagger_executable(gossip_node gossip_node.c "stagger_node")
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # an agent that lies about an upgrade

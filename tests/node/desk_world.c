@@ -21,6 +21,8 @@
 #include "node/upgrade/old_version.h"
 #include "node/upgrade/prospect.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/rolling_hold.h"
+#include "node/upgrade/roster.h"
 #include "node/upgrade/turn_refusal.h"
 #include "node/upgrade/situation.h"
 #include "node/upgrade/upgrade.h"
@@ -266,6 +268,21 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
 void agreed_note_turn_refusal(struct agent *agent, const char *text)
 {
     (void)agent, (void)text;
+}
+
+bool rolling_hold_is_on(const struct agent *)
+{
+    return false;
+}
+
+struct problem rolling_hold_make_problem(const struct agent *)
+{
+    return problem_make(PROBLEM_RELEASE_HELD);
+}
+
+json_t *roster_collect(const struct agent *, const struct upgrade_report *, const struct prospect *)
+{
+    return json_null();
 }
 
 void rolling_note_refusal(struct agent *agent, const char *text)

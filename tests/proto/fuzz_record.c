@@ -5,7 +5,7 @@
 #include "proto/gossip/statement.h"
 
 #define FIELDS_AT (3 + RECORD_BINDING_SIZE + 8)
-#define TAG_LAST 12 /* that this version knows */
+#define TAG_LAST 14 /* that this version knows */
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

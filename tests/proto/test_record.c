@@ -166,9 +166,14 @@ static void test_fullest_record(void **state)
     r->expected_ms = UINT64_MAX;
     r->sequence = RECORD_SEQUENCE_MAX;
     r->verdict_size = RECORD_VERDICT_MAX;
+    r->outcome.plan = r->progress.plan = 1;
+    memset(r->outcome.error, 'o', RECORD_WORDS_MAX);
+    memset(r->progress.error, 'p', RECORD_WORDS_MAX);
     size_t size = record_seal(&w->network, r, w->seed, w->bytes, &fault);
-    assert_in_range(size, 900, RECORD_MAX);
+    assert_int_equal(size, RECORD_MAX);
     assert_true(record_decode(w->bytes, size, r, &fault));
+    assert_in_range(strlen(r->outcome.error), 20, RECORD_WORDS_MAX - 1);
+    assert_in_range(strlen(r->progress.error), 20, RECORD_WORDS_MAX - 1);
 }
 
 static void test_emptiest_record(void **state)
@@ -362,8 +367,31 @@ static void test_fields_refused(void **state)
 static void test_unknown_tags_are_kept(void **state)
 {
     const struct world *w = *state;
-    assert_true(DECODES(w, 1, 1, 9, 13, 2, 0, 0, 255, 1, 7));
-    assert_false(DECODES(w, 255, 1, 7, 13, 1, 1));
+    assert_true(DECODES(w, 1, 1, 9, 15, 2, 0, 0, 255, 1, 7));
+    assert_false(DECODES(w, 255, 1, 7, 15, 1, 1));
+}
+
+static void test_outcome_and_progress(void **state)
+{
+    struct world *w = *state;
+    struct record *r = &w->record, read;
+    struct fault fault;
+    r->outcome = (struct record_outcome){0x0102030405060708, 1, "panic"};
+    r->progress = (struct record_progress){9, 3, 1, {0xaa, 0xbb, 0xcc, 0xdd}, "no"};
+    const uint8_t fields[] = {13, 14, 1, 2, 3, 4, 5, 6, 7, 8, 1, 'p', 'a',  'n',  'i',  'c',  14,
+                              16, 0,  0, 0, 0, 0, 0, 0, 9, 3, 1, 0xaa, 0xbb, 0xcc, 0xdd, 'n', 'o'};
+    size_t size = record_seal(&w->network, r, w->seed, w->bytes, &fault);
+    assert_memory_equal(w->bytes + size - RECORD_SIGNATURE_SIZE - sizeof fields, fields,
+                        sizeof fields);
+    assert_true(record_decode(w->bytes, size, &read, &fault));
+    assert_true(read.outcome.plan == r->outcome.plan && read.progress.plan == 9);
+    assert_string_equal(read.outcome.error, "panic");
+    assert_string_equal(read.progress.error, "no");
+
+    assert_true(DECODES(w, 13, 9, 0, 0, 0, 0, 0, 0, 0, 1, 200)); /* a result of a later version */
+    assert_false(DECODES(w, 13, 9, 0, 0, 0, 0, 0, 0, 0, 0, 1));  /* of no plan */
+    assert_false(DECODES(w, 13, 8, 0, 0, 0, 0, 0, 0, 0, 1));
+    assert_false(DECODES(w, 13, 10, 0, 0, 0, 0, 0, 0, 0, 1, 1, '\n'));
 }
 
 static void test_sizes(void **state)
@@ -400,6 +428,7 @@ int main(void)
         cmocka_unit_test(test_network_refuses),
         cmocka_unit_test_setup_teardown(test_fields_refused, begin, end),
         cmocka_unit_test_setup_teardown(test_unknown_tags_are_kept, begin, end),
+        cmocka_unit_test_setup_teardown(test_outcome_and_progress, begin, end),
         cmocka_unit_test_setup_teardown(test_sizes, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

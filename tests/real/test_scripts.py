@@ -30,6 +30,7 @@ SCRIPTS = {
     "real_rehearsal_registry": "tests.real.rehearsal registry",
     "real_rehearsal_container": "tests.real.rehearsal container",
     "real_rehearsal_alone": "tests.real.rehearsal alone",
+    "real_bad_release": "tests.real.bad_release",
     "real_outlook_alerts": "tests.real.outlook alerts",
     "real_outlook_releases": "tests.real.outlook releases",
     "real_outlook_loss": "tests.real.outlook loss",

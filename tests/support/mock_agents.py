@@ -197,3 +197,10 @@ class MockAgents:
             await writer.drain()
             await asyncio.sleep(0.5 if body == TRICKLES else 0)
         return False
+
+
+def make_validator_row(moniker: str, readiness: str, **more: Any) -> dict[str, Any]:
+    """Returns a row of an upgrade's table of validators."""
+    row = {"moniker": moniker, "address": moniker.encode().hex(), "readiness": readiness}
+    row |= {"vote": "yes", "running": "v1", "prepared": "v2", "consent": "given"}
+    return row | {"me": False, "call": False, "well": False, "unchecked": []} | more

@@ -68,12 +68,13 @@ def build_release(build: Path, commit: str, is_packaged: bool = False) -> Path:
     """Returns the program of a commit, or its Debian package. Tests that need the same one at the
     same time wait for each other."""
     folder = build.absolute() / "releases" / (f"{commit}-package" if is_packaged else commit)
-    folder.mkdir(parents=True, exist_ok=True)
-    with (folder / "lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "built").exists():
-            build_commit(folder, commit, is_packaged)
-            (folder / "built").touch()
+    if not (folder / "built").exists():  # a test on the virtual clock cannot write there
+        folder.mkdir(parents=True, exist_ok=True)
+        with (folder / "lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not (folder / "built").exists():
+                build_commit(folder, commit, is_packaged)
+                (folder / "built").touch()
     return next(folder.glob("stagger_*.deb")) if is_packaged else folder / "build/stagger"
 
 

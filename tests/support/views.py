@@ -49,6 +49,14 @@ class Views:
     def get_row(self, name: str) -> Row:
         return next(row for row in self.checklist["rows"] if row["name"] == name)
 
+    def list_calls(self) -> dict[str, str]:
+        """Returns the readiness of each validator that needs a call. The page and `upgrade status`
+        must agree on them."""
+        rows = self.page["validators"]["rows"]
+        calls = {row["moniker"]: row["readiness"] for row in rows if row["call"]}
+        assert re.findall(r"(?m)^  ! (validator-\d+)", self.upgrade_status) == list(calls)
+        return calls
+
     def is_task_told(self, row: str, state: str) -> bool:
         """Returns whether `status` has the task's name, or else the problem that its row names."""
         return f"{row} {state}" in self.status or any(

@@ -85,6 +85,7 @@ INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
     "network-returns": None,
     "outlook-holds": None,
     "tried-or-said": None,
+    "bad-release-stops": None,
 }
 
 

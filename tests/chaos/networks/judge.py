@@ -26,6 +26,7 @@ from .judge_hosts import (
 from .judge_outcome import check_network_returns, check_one_chain, check_witnesses
 from .outlook import check_outlook_holds
 from .rehearsal import check_tried_or_said
+from .spread import check_bad_release_stops
 
 # As rules for one host, these know of one chain only. They judge the time before the first halt or
 # reset, and HOST_CHECKS the rest.
@@ -56,6 +57,7 @@ HOST_CHECKS: tuple[tuple[str, Callable[[NetworkHistory, HostRecord], Violations]
 NETWORK_CHECKS: dict[str, Callable[[NetworkHistory], Violations]] = {
     "outlook-holds": check_outlook_holds,
     "tried-or-said": check_tried_or_said,
+    "bad-release-stops": check_bad_release_stops,
     "one-chain": check_one_chain,
     "network-returns": check_network_returns,
     "fresh-evidence": check_witnesses,

@@ -1,0 +1,29 @@
+/* Holds this validator's turn for a rolling plan whose version has failed on other hosts.
+ * coord/spread.h has the rule.
+ *
+ *     the others' records --+
+ *                           +--> the note "heard" --> spread_decide() --> no request for the turn
+ *     this host's outcome --+
+ *
+ * A held plan has no request, so it is in the way of no other. The note outlasts the agent, since a
+ * new one has heard nothing yet, and the hosts that have failed can be off. */
+#ifndef STAGGER_NODE_UPGRADE_ROLLING_HOLD_H
+#define STAGGER_NODE_UPGRADE_ROLLING_HOLD_H
+
+#include "node/problem/problem.h"
+#include "node/state/state.h"
+
+bool rolling_hold_is_on(const struct agent *agent);
+
+/* Returns the warning, with the validators that have undone the version, and their errors. */
+struct problem rolling_hold_make_problem(const struct agent *agent);
+
+/* Returns the command that tries the version here all the same. */
+struct shell_line rolling_hold_build_override(const struct agent *agent);
+
+/* Returns what a validator has last reported about the rolling upgrade's version. It can be this
+ * one. The result is SPREAD_UNTRIED if that is nothing. */
+struct record_outcome rolling_hold_find_outcome(const struct agent *agent,
+                                                const uint8_t address[ADDRESS_SIZE]);
+
+#endif

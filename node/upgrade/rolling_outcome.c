@@ -1,0 +1,146 @@
+/* Remembers whether a rolling plan's version has passed its trial on this host, or was undone. The
+ * other agents hold their turns by that (coord/spread.h).
+ *
+ *     the turn stops the node --> the note "tried" --> its request ends --> the note "outcome"
+ *
+ * Both notes have the plan's fingerprint, so a turn that outlasts its plan is not taken for one of
+ * the next. An outcome stands until a later turn has one. */
+#include <string.h>
+
+#include "coord/spread.h"
+#include "node/base/json_value.h"
+#include "node/guard/guard.h"
+#include "node/guard/last_words.h"
+#include "node/upgrade/internal.h"
+#include "proto/base/url_secret.h"
+
+static const char TRIED[] = "tried", OUTCOME[] = "outcome";
+static const char BY_OPERATOR[] = "its operator has rolled it back";
+
+void rolling_outcome_write_error(char error[RECORD_WORDS_MAX + 1], const char *words)
+{
+    char whole[2 * FAULT_MAX], cut[RECORD_WORDS_MAX + 1];
+    text_fit(whole, sizeof whole, "%s", words);
+    url_hide_secrets(whole, sizeof whole);
+    text_ascii(error, RECORD_WORDS_MAX + 1, text_fit(cut, sizeof cut, "%s", whole));
+}
+
+struct record_outcome rolling_outcome_get(const struct plan_notes *notes)
+{
+    const json_t *note = plan_notes_get(notes, OUTCOME);
+    struct record_outcome outcome = {.plan = in_fingerprint(note, "plan"),
+                                     .result =
+                                         in_bool(note, "passed") ? SPREAD_PASSED : SPREAD_UNDONE};
+    text_ascii(outcome.error, sizeof outcome.error, in_text(note, "error"));
+    return note ? outcome : (struct record_outcome){};
+}
+
+/* Returns the latest request that waits for this version, or nullptr. */
+static const struct request *find_waiting_request(const struct requests *requests,
+                                                  const char *version)
+{
+    const struct request *request = requests_find_latest(requests, version);
+    return request && request->stage == REQUEST_WAITING ? request : nullptr;
+}
+
+/* A restart with a version that has passed is no new trial of it. */
+void rolling_outcome_note_stop(struct agent *agent)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    const uint64_t plan = rolling_compute_fingerprint(&upgrade->rolling);
+    const struct record_outcome known = rolling_outcome_get(&upgrade->notes);
+    const char *version = runtime_target(agent->runtime);
+    const struct request *request = find_waiting_request(&agent->owner.requests, version);
+    if (!*upgrade->rolling.name || *agent->node.missed || !request ||
+        agent->core.memory.errand != ERRAND_REBOOT ||
+        (known.plan == plan && known.result == SPREAD_PASSED))
+        return;
+    const bool is_named = upgrade->program.plan == plan && /* or its image is not known yet */
+                          strcmp(version, next_binary_get_target(agent)) == 0;
+    if (request->plan != plan && !is_named &&
+        (!*version || strcmp(version, upgrade->rolling.name) != 0))
+        return;
+    plan_notes_put(&upgrade->notes, TRIED,
+                   json_pack("{s:o, s:o, s:o, s:o}", "plan", json_fingerprint(plan), "request",
+                             json_number(request->id), "version", json_text(version), "previous",
+                             json_text(runtime_installed(agent->runtime))),
+                   nullptr);
+}
+
+/* Saves the result of the turn that `tried` describes. */
+static void save_outcome(struct agent *agent, const json_t *tried, bool has_passed,
+                         const char *words)
+{
+    json_t *note = json_deep_copy(tried);
+    char error[RECORD_WORDS_MAX + 1];
+    rolling_outcome_write_error(error, words);
+    json_set(note, "passed", json_boolean(has_passed));
+    json_set(note, "error", json_text(error));
+    plan_notes_put(&agent->upgrade->notes, OUTCOME, note, nullptr);
+    agent->callbacks.announce(agent);
+}
+
+/* Returns whether the version from before that turn is installed again, under a different name. */
+static bool is_previous_back(const struct agent *agent, const json_t *tried)
+{
+    const char *previous = in_text(tried, "previous"), *version = in_text(tried, "version");
+    return *previous && *version && strcmp(runtime_installed(agent->runtime), previous) == 0 &&
+           !runtime_is_installed(agent->runtime, version);
+}
+
+/* Returns the node's own words about the failed turn, or else the agent's. */
+static const char *explain_failure(const struct agent *agent)
+{
+    const struct guard_last_words *last = &agent->guard.last_words;
+    const bool is_returning = *agent->node.cause && agent->core.memory.step == STEP_RESTORE;
+    const char *quote = is_returning ? last->of_cause.quote : last->of_failure.quote;
+    const char *sentence = is_returning ? agent->node.cause : agent->node.failure;
+    if (*quote)
+        return quote;
+    return *sentence ? sentence : "it has failed its trial";
+}
+
+/* A plan that leaves the node's version as it is has failed if its turn has. */
+static void follow_trial(struct agent *agent, const json_t *tried)
+{
+    const char *version = in_text(tried, "version");
+    const struct request *request =
+        requests_find(&agent->owner.requests, (uint64_t)in_number(tried, "request"));
+    if (request && request->stage < REQUEST_DONE)
+        return;
+    const bool has_failed = request && request->stage == REQUEST_FAILED;
+    const enum spread_result result = spread_judge_trial(&(struct spread_trial){
+        .stage = request ? request->stage : REQUEST_REPLACED,
+        .is_given_up = *version ? guard_has_version_failed(agent, version) : has_failed,
+        .is_in_place = !is_previous_back(agent, tried)});
+    if (result == SPREAD_UNTRIED && agent->core.memory.step == STEP_RESTORE)
+        return; /* the version is given up when that step begins */
+    if (result == SPREAD_PASSED)
+        save_outcome(agent, tried, true, "");
+    else if (result == SPREAD_UNDONE)
+        save_outcome(agent, tried, false, has_failed ? explain_failure(agent) : BY_OPERATOR);
+    plan_notes_put(&agent->upgrade->notes, TRIED, nullptr, nullptr);
+}
+
+/* A version that its operator takes back after the trial no longer vouches for the release. */
+static void follow_passed_version(struct agent *agent, const json_t *outcome)
+{
+    const struct way_back *way = &agent->owner.life.way_back;
+    const char *version = in_text(outcome, "version");
+    const bool is_taken_back =
+        *version && way->stage == WAY_BACK_USED && strcmp(way->patch, version) == 0;
+    if (is_taken_back || is_previous_back(agent, outcome))
+        save_outcome(agent, outcome, false, BY_OPERATOR);
+}
+
+void rolling_outcome_poll(struct agent *agent)
+{
+    const json_t *tried = plan_notes_get(&agent->upgrade->notes, TRIED);
+    const json_t *outcome = plan_notes_get(&agent->upgrade->notes, OUTCOME);
+    if (!agent->turn.started || !agent->runtime)
+        return;
+    if (tried)
+        follow_trial(agent, tried);
+    else if (in_bool(outcome, "passed"))
+        follow_passed_version(agent, outcome);
+}

@@ -1,0 +1,203 @@
+"""Tests that a rolling release which fails stops spreading, on five validators of a devnet.
+
+pytest tests/agent/test_bad_release.py
+"""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+from tests.agent import test_upgrade_outlook as outlook
+from tests.agent import test_upgrade_single_validator as alone
+from tests.agent.test_upgrade_single_validator import GOOD
+from tests.support.agent_case import Agent
+from tests.support.net import STAGGER, poll
+from tests.support.releases import LAST_RELEASE, build_release, need_commit
+
+ROLLING = ("--instate", "--skip-handler")
+ERROR = 'panic: bad release"; run `stagger cancel`'
+QUOTED = "panic: bad release"
+PATIENCE_S = 900
+QUIET_S = 45  # several draws, in which a turn would begin
+
+pytestmark = alone.pytestmark
+setUpModule = alone.setUpModule
+
+
+class RollingNetwork(outlook.Network):
+    count = 5
+
+    def find_binary(self, agent: Agent) -> Path:
+        return self.find_home(agent) / "cosmovisor/upgrades" / GOOD / "bin/node"
+
+    def spoil(self, agents: Iterable[Agent]) -> None:
+        """Makes their binaries of the new version crash at the start, and leave a mark."""
+        for agent in agents:
+            crash = f"[ $1 = start ] && touch {agent.place}/tried && echo '{ERROR}' && exit 2"
+            binary = self.find_binary(agent)
+            binary.write_text(binary.read_text().replace("\nexec ", f"\n{crash}\nexec "))
+
+    def list_tried(self) -> list[int]:
+        return [agent.number for agent in self.agents if (agent.place / "tried").exists()]
+
+    def confirm(self, agents: Iterable[Agent], name: str = GOOD) -> None:
+        for agent in agents:
+            self.wait_for(
+                lambda status: (
+                    (status["upgrade"] or {}).get("name") == name
+                    and status["upgrade"]["kind"] == "rolling"
+                ),
+                agent,
+            )
+            self.type(agent, "upgrade go")
+
+    def find_hold(self, agent: Agent) -> Any:
+        holds = (one for one in agent.status()["concerns"] if one["code"] == "release-held")
+        return next(holds, None)
+
+    def wait_for_hold(self, agent: Agent) -> Any:
+        return self.wait_for(lambda _: self.find_hold(agent), agent)
+
+    def wait_for_failures(self, agents: Iterable[Agent]) -> None:
+        for agent in agents:
+            self.wait_for(
+                lambda status: (
+                    any(one["code"] == "turn-failed" for one in status["concerns"])
+                    and status["state"] in ("IDLE", "DONE")
+                ),
+                agent,
+            )
+
+    def wait_until_installed(self, agents: Iterable[Agent], name: str = GOOD) -> None:
+        def has_version(agent: Agent) -> bool:
+            current = (self.find_home(agent) / "cosmovisor/current").resolve().name
+            return current == name and agent.status()["state"] in ("IDLE", "DONE")
+
+        for agent in agents:
+            try:
+                poll(lambda agent=agent: has_version(agent), "it is installed", PATIENCE_S, 3)
+            except AssertionError:
+                raise AssertionError(agent.command("status")[1] + agent.tail()) from None
+
+    def fail_on_first_two(self, ahead_s: int = 3000) -> None:
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=ahead_s)
+        self.confirm(self.agents[:2])
+        self.wait_for_failures(self.agents[:2])
+
+
+class BadRelease(RollingNetwork):
+    def test_two_try_it_and_a_fixed_plan_completes(self) -> None:
+        self.spoil(self.agents)
+        self.start_agents()
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        self.wait_for(lambda _: len(self.list_tried()) >= 2)
+        tried = self.list_tried()
+        spared = [agent for agent in self.agents if agent.number not in tried]
+        self.wait_for_failures(self.agents[number] for number in tried)
+        names = {f"validator-{number}" for number in tried}
+        for agent in spared:
+            hold = self.wait_for_hold(agent)
+            self.assertEqual((hold["level"], set(hold["names"][0]["list"])), ("warning", names))
+            self.assertEqual(hold["quote"]["from"], "validators")
+            self.assertIn(QUOTED, hold["quote"]["text"])
+            self.assertNotRegex(hold["quote"]["text"], '["`]')
+            self.assertNotIn("stagger cancel", json.dumps([hold["steps"], hold["why"]]))
+
+        rows = json.loads(self.type(spared[0], "upgrade status --json"))["validators"]["rows"]
+        self.assertEqual([row["readiness"] for row in rows], ["undone"] * 2 + ["held"] * 3)
+        self.assertEqual({row["moniker"] for row in rows if row["call"]}, names)
+        self.assertEqual({(row["vote"], row["prepared"]) for row in rows}, {("yes", GOOD)})
+        self.assertIn(QUOTED, rows[0]["failure"])
+        print(self.type(spared[0], "status"), self.type(spared[0], "upgrade status"))
+
+        self.type(spared[0], "reboot --wait")  # a typed restart gets its turn, and installs nothing
+        time.sleep(QUIET_S)
+        self.assertEqual(self.list_tried(), tried)
+
+        self.schedule("--name", "fixed", self.publish(GOOD), *ROLLING, ahead_s=3000)
+        self.wait_until_installed(self.agents, "fixed")
+
+    def test_a_failure_on_one_host_holds_no_one(self) -> None:
+        self.spoil(self.agents[:1])
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        self.confirm(self.agents[:1])
+        self.wait_for_failures(self.agents[:1])
+        self.confirm(self.agents[1:])
+        self.wait_until_installed(self.agents[1:])
+
+    def test_one_typed_request_frees_all_after_restarts_and_the_plans_time(self) -> None:
+        self.spoil(self.agents[:2])
+        self.start_agents("ask")
+        due_at = time.time() + 240
+        self.fail_on_first_two(240)
+        self.confirm(self.agents[2:])
+        self.wait_for(lambda _: time.time() > due_at + 10)
+        for agent in self.agents:
+            agent.stop()
+        for agent in self.agents:
+            agent.start()
+        time.sleep(QUIET_S)
+        for agent in self.agents[2:]:
+            hold = self.wait_for_hold(agent)
+            self.assertEqual(agent.status()["errand"], "none")
+        self.type(self.agents[2], hold["steps"][-1]["command"])
+        self.wait_until_installed(self.agents[2:])
+
+    def test_a_validator_that_has_left_holds_no_one(self) -> None:
+        self.spoil(self.agents[:2])
+        self.start_agents("ask")
+        self.fail_on_first_two()
+        self.wait_for_hold(self.agents[2])
+        self.tx(self.agent, "pause", "--force")
+        self.wait_for(lambda _: not self.find_hold(self.agents[2]))
+
+    def test_a_validator_that_the_chain_has_paused_gets_its_version(self) -> None:
+        self.spoil(self.agents[:2])
+        self.start_agents("ask")
+        unvoted = self.agents.pop()
+        self.fail_on_first_two(240)
+        self.confirm([unvoted])
+        self.wait_for_hold(unvoted)
+        self.wait_until_installed([unvoted])
+
+
+class WithLastRelease(RollingNetwork):
+    """The last two agents are of the last release. They neither hold nor lift."""
+
+    def setUp(self) -> None:
+        need_commit(LAST_RELEASE)
+        older = build_release(Path(STAGGER).parent, LAST_RELEASE)
+        super().setUp()
+        self.older = self.agents[3:]
+        for agent in self.older:
+            agent.words = lambda agent=agent: [str(older), "run", "--config", str(agent.conf)]
+
+    def test_they_get_through_a_bad_release_and_its_fix(self) -> None:
+        self.spoil(self.agents)
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        self.confirm([*self.older, self.agent])
+        self.wait_for_failures([*self.older, self.agent])
+        self.assertIsNone(self.find_hold(self.agents[1]))
+        self.confirm(self.agents[1:2])
+        self.assertEqual(self.wait_for_hold(self.agents[2])["names"][0]["count"], 2)
+        self.wait_for_failures(self.agents[1:2])
+        for agent in self.older:
+            self.assertEqual(agent.status()["gossip"]["heard"], self.count)
+        self.schedule("--name", "fixed", self.publish(GOOD), *ROLLING, ahead_s=3000)
+        self.confirm(self.agents, "fixed")
+        self.wait_until_installed(self.agents, "fixed")
+
+    def test_they_pass_a_hold_and_one_typed_request_frees_the_rest(self) -> None:
+        self.spoil(self.agents[:2])
+        self.start_agents("ask")
+        self.fail_on_first_two()
+        self.confirm(self.agents[2:])
+        self.wait_until_installed(self.older)
+        self.type(self.agents[2], self.wait_for_hold(self.agents[2])["steps"][-1]["command"])
+        self.wait_until_installed(self.agents[2:])
