@@ -67,11 +67,12 @@
       "attempt $1 makes no blocks and can no longer be abandoned: $2 more of $3 validators "       \
       "have to return to it, with a patched version if it needs one, and `stagger upgrade retry`") \
     X(LINE_WAIT_GIVEN_UP, UNUSUAL,                                                                 \
-      "attempt $1 is abandoned here, and everywhere when $2 more of $3 validators run "            \
-      "`stagger upgrade give-up` too; `stagger upgrade retry` takes it back")                      \
+      "attempt $1 is abandoned here, and everywhere when $2 more of $3 validators give it up "     \
+      "too, so call their operators; `stagger upgrade retry` takes it back")                       \
     X(LINE_WAIT_PATCH, BROKEN,                                                                     \
       "attempt $1 makes no blocks and can no longer be abandoned: more than two thirds need a "    \
-      "patched version: `stagger upgrade prepare --file FILE`, then `stagger upgrade retry`")      \
+      "patched version: `stagger upgrade prepare --name NAME --file FILE`, then "                  \
+      "`stagger upgrade retry`")                                                                   \
     X(LINE_FOLLOWER_LEAVES, UNUSUAL, "this node leaves attempt $1, and continues with the next")   \
     X(LINE_WAIT_FOLLOWER, BROKEN,                                                                  \
       "this node gets no blocks in attempt $1: if the validators have returned to the old "        \

@@ -204,12 +204,13 @@ static void say_who_runs(int lock, struct fault *fault)
     int OPENED process = identity_read(&identity, lock) ? identity_open(&identity) : -1;
     if (process < 0)
         (void)fault_set(fault, "the node is running, or another backup is being made or restored; "
-                               "stop the node first, and make sure that nothing starts it again");
+                               "stop the node first, as with `stagger pause --stop --reason backup "
+                               "--wait`, and make sure that nothing starts it again");
     else
         (void)fault_set(
             fault,
-            "the node is running (pid %d); stop the agent, so that it is not started again, and "
-            "then the node: `kill %d`",
+            "the node is running (pid %d); stop it with `stagger pause --stop --reason backup "
+            "--wait`, or else stop the agent and then the node: `kill %d`",
             (int)identity.pid, (int)identity.pid);
 }
 

@@ -60,22 +60,21 @@ static void add_backups(struct room *room, const struct backup *backup, const ch
     free(names);
 }
 
-/* Of the versions, only those of past upgrades are named, which have the plan in their folder. Any
- * other can be prepared for the future, and the first one marks the tree. */
+/* Of the versions, only those count that have run, and so have the plan in their folder. Any other
+ * can be prepared for the future, and the first one marks the tree. */
 static void add_versions(struct room *room, const char *home)
 {
     char current[PATH_MAX], upgrades[PATH_MAX], path[PATH_MAX], plan[PATH_MAX];
     struct stat about;
     text_fit(current, sizeof current, "%s/cosmovisor/current", home);
     text_fit(upgrades, sizeof upgrades, "%s/cosmovisor/upgrades", home);
-    add_folder(room, text_fit(path, sizeof path, "%s/cosmovisor/" COSMOVISOR_GENESIS, home),
-               current, false);
     int OPENED folder = disk_folder(upgrades, NULL);
     DIR *LISTED list = disk_list(folder);
     for (const char *name; (name = disk_next(list)) != NULL;) {
         text_fit(path, sizeof path, "%s/%s", upgrades, name);
         text_fit(plan, sizeof plan, "%s/upgrade-info.json", path);
-        add_folder(room, path, current, stat(plan, &about) == 0);
+        if (stat(plan, &about) == 0)
+            add_folder(room, path, current, true);
     }
 }
 
@@ -143,11 +142,9 @@ static struct advice advise_on_versions(const char *home, dev_t disk)
     struct room room = {.disk = disk};
     add_versions(&room, home);
     if (!*room.oldest)
-        text_fit(room.oldest, sizeof room.oldest, "%s/cosmovisor/upgrades/NAME", home);
-    if (room.bytes < MB)
         return ADVICE_NONE;
     return advice_mention(root_command_make(SHELL_LINE("rm", "-r"), room.oldest),
-                          "the versions that do not run hold %" PRIu64
+                          "the versions that no longer run hold %" PRIu64
                           " MB; remove an old one that no rollback needs",
                           room.bytes / MB);
 }

@@ -379,6 +379,7 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
     bool named = !*from->trouble && (kind == PLAN_INFO_BINARY || kind == PLAN_INFO_INDIRECT);
     bool has_no_file = *ready->path && access(ready->path, F_OK) != 0;
     ready->tested_file = (struct stat){0};
+    ready->awaits_download = named && has_no_file && !ready->config.download;
     if (named && ready->config.download && zclock_mono() >= ready->fetch_at_ms)
         start_download(ready, from);
     else if (named && ready->config.download && ready->state == READY_ABSENT)
@@ -404,7 +405,8 @@ static void handle_missing_binary(struct ready *ready, const struct fetch_source
                  "it cannot be fetched, the plan's info is wrong: %.150s", why.text);
     else
         text_fit(ready->reason, sizeof ready->reason, "%s",
-                 named ? "the plan has a download, which needs process.download = yes"
+                 named ? "the plan has a download, which the agent makes by itself only with "
+                         "process.download = yes"
                        : "the plan has no download for it");
 }
 

@@ -99,6 +99,9 @@ const char *ready_state_name(enum ready_state state); /* "absent", for JSON */
 const char *ready_get_text(const struct ready *ready);
 /* Returns the same without the command that brings or accepts a binary. */
 const char *ready_get_reason(const struct ready *ready);
+/* Returns whether the binary of upgrade `name` is missing, and its plan has a download that the
+ * agent is not allowed to make. */
+bool ready_awaits_download(const struct ready *ready, const char *name);
 /* Returns whether the binary is on its way and has not failed so far: it is yet to be looked for,
  * is being downloaded, or has not ended its first try. */
 bool ready_is_trying(const struct ready *ready);

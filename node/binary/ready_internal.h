@@ -13,6 +13,7 @@ struct ready {
     enum ready_state state;
     char text[READY_TEXT_MAX];
     char reason[READY_TEXT_MAX]; /* the text without its command; "": it has none */
+    bool awaits_download;        /* see ready_awaits_download() */
     bool has_caveat;             /* the text of a binary that runs says more than that */
     struct errand *errand;
     struct errand_result result;

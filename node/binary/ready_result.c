@@ -1,5 +1,6 @@
 /* Reports what is known about the binary of an upgrade (ready.h). */
 #include <fnmatch.h>
+#include <string.h>
 
 #include "node/binary/ready_internal.h"
 
@@ -27,6 +28,12 @@ const char *ready_get_version(const struct ready *ready)
 const char *ready_get_reason(const struct ready *ready)
 {
     return ready && *ready->reason ? ready->reason : ready_get_text(ready);
+}
+
+bool ready_awaits_download(const struct ready *ready, const char *name)
+{
+    return ready && ready->state == READY_ABSENT && ready->awaits_download &&
+           strcmp(ready->name, name) == 0;
 }
 
 bool ready_is_trying(const struct ready *ready)

@@ -42,7 +42,6 @@ struct prepare_wishes {
     bool is_agent_heard, is_in_halt; /* by the agent's status, for any reason */
     char next[512]; /* what comes after the version is in place; "": no agent has said */
     struct query_plan plan;
-    char latest[128]; /* the name of the last upgrade that the chain has applied */
     struct resource resource;
     char path[COSMOVISOR_PATH_MAX];
     bool is_for_container; /* the binary goes into the folders of a cosmovisor inside it */

@@ -17,9 +17,11 @@
 #include "node/command/control.h"
 #include "node/command/patch.h"
 #include "node/command/upgrade.h"
+#include "node/feed/turns.h"
 #include "node/home/places.h"
 #include "node/notify/message.h"
 #include "node/upgrade/agreed_record.h"
+#include "node/upgrade/checklist.h"
 #include "node/upgrade/versions.h"
 #include "proto/base/stranger.h"
 
@@ -97,6 +99,17 @@ static void print_warnings(const json_t *status)
     }
 }
 
+/* Prints when the height is expected, by which an operator notices a wrong digit. */
+static void print_halt_time(const json_t *status)
+{
+    const json_t *checklist = json_object_get(status, CHECKLIST_KEY);
+    const int64_t left_ms = in_number(checklist, "blocks_left") * in_number(status, "block_ms");
+    char about[ABOUT_MAX], time[TURNS_TIME_MAX];
+    if (left_ms > 0 && strcmp(in_text(checklist, "kind"), "agreed") == 0)
+        print_line(stdout, "that height is expected in %s, at %.16s UTC", about_ms(left_ms, about),
+                   turns_time((struct instant){zclock_time() + left_ms}, time));
+}
+
 /* Prints the plan's state once the agent has requested its turn, and the alarm if that turn cannot
  * come in time: the operator is still there to act on it. */
 static void print_outlook(struct command_call *call)
@@ -117,6 +130,7 @@ static void print_outlook(struct command_call *call)
     }
     if (plan)
         print_line(stdout, "%s", in_text(plan, "text"));
+    print_halt_time(status);
     print_estimate(stdout, "", status);
     (void)fflush(stdout);
     print_warnings(status);

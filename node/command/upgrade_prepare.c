@@ -87,8 +87,6 @@ static bool find_plan_to_prepare(struct command_call *call, const struct cosmovi
         bool late = !facts->next.present && facts->current.present && tree &&
                     !cosmovisor_is_current(tree, facts->current.name);
         args->plan = late ? facts->current : facts->next;
-        snprintf(args->latest, sizeof args->latest, "%s",
-                 facts->current.present ? facts->current.name : "");
     }
     session_close(&session);
     return good;
@@ -118,8 +116,7 @@ static const char *find_upgrade_name(struct command_call *call, const struct cos
         puts("no upgrade is scheduled");
     else /* the operator must learn that the binary was not installed */
         *status = command_fail(call, COMMAND_USAGE,
-                               "no upgrade is scheduled: pass the name of yours with --name%s%.60s",
-                               *args->latest ? "; the latest was " : "", args->latest);
+                               "no upgrade is scheduled: pass the name of yours with --name");
     return NULL;
 }
 
@@ -350,8 +347,12 @@ static int put_version_without_root(struct command_call *call)
 static const char *find_other_pending_name(const json_t *status, const char *name)
 {
     const json_t *proposals = json_object_get(status, "proposals");
-    const char *next = in_text(json_object_get(status, "upgrade"), "name");
+    const json_t *upgrade = json_object_get(status, "upgrade");
+    const char *next = in_text(upgrade, "name");
+    const char *installed = in_text(json_object_get(status, "runtime"), "installed");
     bool is_pending = strcasecmp(next, name) == 0;
+    if (strcasecmp(next, installed) == 0 && !in_bool(upgrade, "stands")) /* it runs, and is over */
+        next = "";
     for (size_t i = 0; i < json_array_size(proposals); i++)
         is_pending |= strcasecmp(in_text(json_array_get(proposals, i), "name"), name) == 0;
     if (is_pending)

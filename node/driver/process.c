@@ -494,7 +494,7 @@ static void check(void *driver, const char *target)
     struct process *process = driver;
     struct fault fault;
     char path[COSMOVISOR_PATH_MAX];
-    bool good = cosmovisor_binary(&process->tree, *target ? target : NULL, path, &fault) &&
+    bool good = cosmovisor_find_target(&process->tree, target, path, &fault) &&
                 binary_check_format(path, &fault) &&
                 (!*target || cosmovisor_is_ours(&process->tree, &fault));
     if (good)

@@ -15,6 +15,7 @@
 #include "node/base/disk.h"
 #include "node/base/filter.h"
 #include "node/base/marked.h"
+#include "node/base/launch.h"
 #include "node/base/node_options.h"
 #include "node/base/phrase.h"
 #include "node/settings/settings.h"
@@ -235,6 +236,11 @@ bool binary_check_runs(const char *path, const char *home, const char *args, int
                 fault_set(fault, "the node would get all of its arguments as one word: remove the "
                                  "quotation marks around them");
     assert(text);
+    if (good && words && *words && words[1] && strcmp(words[0], "run") == 0 &&
+        strcmp(words[1], "start") == 0 && strcmp(launch_base_name(path), "cosmovisor") != 0)
+        good =
+            fault_set(fault, "`run` is cosmovisor's command, and the agent starts the node itself: "
+                             "begin with `start`");
     bool has_command = good && words && *words && **words != '-';
     long status = has_command ? recall_or_run_help(&question, timeout_ms, text) : -1;
     if (status >= 0) {

@@ -35,6 +35,7 @@
 #define LINK_NAME "current"
 #define LINK_DRAFT ".current.stagger"
 #define BRING ": `stagger upgrade prepare --name %s --file FILE`"
+#define BRING_PATCH ": `stagger reboot --to %s --file FILE`"
 #define UPGRADES "upgrades/"
 #define NS_PER_MS 1000000
 #define TIME_MAX_MS 86400000
@@ -383,17 +384,17 @@ static bool binary_at(const struct cosmovisor *tree, const char *folder,
 }
 
 /* Appends the line that puts it there. */
-static void say_bring(const char *version, struct fault *fault)
+static void say_bring(const char *version, bool is_patch, struct fault *fault)
 {
     size_t used = strlen(fault->text);
     char quoted[SHELL_TEXT_MAX];
     const char *name = shell_quote_word(version, quoted);
     if (strcmp(version, COSMOVISOR_GENESIS) != 0 && !strchr(version, '`') &&
         used + strlen(name) + sizeof BRING < sizeof fault->text)
-        snprintf(fault->text + used, sizeof fault->text - used, BRING, name);
+        snprintf(fault->text + used, sizeof fault->text - used, is_patch ? BRING_PATCH : BRING, name);
 }
 
-bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,
+static bool find_binary(const struct cosmovisor *tree, const char *version, bool is_patch,
                        char path[COSMOVISOR_PATH_MAX], struct fault *fault)
 {
     char folder[FOLDER_MAX];
@@ -403,8 +404,20 @@ bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,
         return false;
     bool found = binary_at(tree, folder, path, fault);
     if (!found && fault && version && access(path, F_OK) != 0)
-        say_bring(version, fault);
+        say_bring(version, is_patch, fault);
     return found;
+}
+
+bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,
+                       char path[COSMOVISOR_PATH_MAX], struct fault *fault)
+{
+    return find_binary(tree, version, false, path, fault);
+}
+
+bool cosmovisor_find_target(const struct cosmovisor *tree, const char *target,
+                            char path[COSMOVISOR_PATH_MAX], struct fault *fault)
+{
+    return find_binary(tree, *target ? target : NULL, true, path, fault);
 }
 
 /* `cosmovisor add-upgrade` leaves it to whoever runs the binary. */

@@ -80,6 +80,11 @@ bool cosmovisor_is_current(const struct cosmovisor *tree, const char *version);
 MUST_CHECK bool cosmovisor_binary(const struct cosmovisor *tree, const char *version,
                                   char path[COSMOVISOR_PATH_MAX], struct fault *fault);
 
+/* Does the same for the target of a restart, which is "" for the current version. A missing binary
+ * is brought with `reboot --file` there. */
+MUST_CHECK bool cosmovisor_find_target(const struct cosmovisor *tree, const char *target,
+                                       char path[COSMOVISOR_PATH_MAX], struct fault *fault);
+
 /* The same, and it is executable now. */
 MUST_CHECK bool cosmovisor_executable(const struct cosmovisor *tree, const char *version,
                                       char path[COSMOVISOR_PATH_MAX], struct fault *fault);

@@ -178,7 +178,7 @@ class Backups(HostCase):
         host.start_validator()
         (host.home / "filler").write_bytes(bytes(shutil.disk_usage(host.home).free - 1_000_000))
         halts = "halts hold 4 MB (data-upgrade-ab12)"
-        for words in "backups hold 2 MB", "backups hold 1 MB", halts, "do not run hold 3 MB":
+        for words in "backups hold 2 MB", "backups hold 1 MB", halts, "no longer run hold 3 MB":
             self.await_concern(host, words)
             (problem,) = [one for one in host.read_status()["concerns"] if one["about"] == "disk"]
             (step,) = [step for step in problem["steps"] if words in step["text"]]

@@ -200,7 +200,7 @@ static void assert_delay_runs_out_once(void)
 {
     assert_true(is_start_delayed());
     desk_agent->node.early_wait.since_ms -= 3600000;
-    let_node_take_block(3600000);
+    let_node_take_block(3700000);
     assert_false(is_start_delayed());
     assert_false(is_start_delayed());
     let_node_take_block(0);
