@@ -58,12 +58,14 @@ add_library(stagger_coord STATIC
     view.c
     vitals.c
     vitals_answer.c
+    vitals_basis.c
     vitals_course.c
     vitals_evidence.c
     vitals_judge.c
     vitals_run.c
     vitals_signing.c
     vitals_stage.c
+    way_out.c
     wake.c
     work.c
 )

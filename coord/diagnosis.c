@@ -83,13 +83,10 @@ static bool is_return_held(const struct diagnosis_facts *facts)
 
 /* Data from after the height exist only if the chain continues. KIRA's return needs this node's own
  * data, so they are not replaced before the upgrade is final. */
-static enum diagnosis_advice advise_on_data(const struct diagnosis_facts *facts)
+bool diagnosis_allows_snapshot(const struct diagnosis_facts *facts)
 {
-    if (facts->way_back != RETURN_NEVER && facts->way_back != RETURN_OVER)
-        return ADVISE_REBUILD_DATA;
-    if (facts->course == COURSE_CONTINUES)
-        return ADVISE_LOAD_SNAPSHOT;
-    return facts->way_back == RETURN_NEVER ? ADVISE_RESTORE_BACKUP : ADVISE_REBUILD_DATA;
+    return facts->course == COURSE_CONTINUES &&
+           (facts->way_back == RETURN_NEVER || facts->way_back == RETURN_OVER);
 }
 
 /* On KIRA, `retry` follows each new binary, and makes the data again as soon as that is safe. */
@@ -97,7 +94,7 @@ static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *fact
 {
     static const enum diagnosis_advice by_cause[DEFECT_COUNT] = {
         [DEFECT_UNKNOWN] = ADVISE_FIND_CAUSE,        [DEFECT_BINARY] = ADVISE_FIX_BINARY,
-        [DEFECT_TOO_EARLY] = ADVISE_EARLIER_VERSION, [DEFECT_SETTING] = ADVISE_FIX_SETTING,
+        [DEFECT_TOO_EARLY] = ADVISE_EARLIER_VERSION, [DEFECT_FLAG] = ADVISE_FIX_FLAG,
         [DEFECT_RESOURCES] = ADVISE_GIVE_RESOURCES,  [DEFECT_STATE] = ADVISE_REPLACE_STATE};
     enum halt_defect defect = facts->defect;
     if (defect == DEFECT_STATE && facts->way_back != RETURN_NEVER)
@@ -108,7 +105,7 @@ static enum diagnosis_advice advise_on_defect(const struct diagnosis_facts *fact
         return ADVISE_FIX_OR_LOSE;
     if (is_shared && facts->way_back == RETURN_CALLED)
         return facts->is_return ? ADVISE_FIX_BINARY : ADVISE_GIVE_UP;
-    return defect == DEFECT_DATA ? advise_on_data(facts) : by_cause[defect];
+    return by_cause[defect];
 }
 
 static enum diagnosis_advice advise_on_dispute(const struct diagnosis_facts *facts)

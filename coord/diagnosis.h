@@ -6,9 +6,9 @@
  *                                                                                level
  *                                                                                advice
  *
- * Example: the new version has exited twice for a missing gas price. While no one is seen to
+ * Example: the new version has exited twice for an unknown flag. While no one is seen to
  * continue, the version fails here. Once a node of chain.others shows new blocks, only this host is
- * behind. Both are critical, and both advise correcting the setting.
+ * behind. Both are critical, and both advise correcting the flag.
  *
  *   D1 it only informs. Nothing stops, starts or changes a node because of it.
  *   D2 every halt is critical after an hour.
@@ -55,14 +55,11 @@ enum diagnosis_advice {
     ADVISE_MEND_STEP,
     ADVISE_CHOOSE_SIGNING_STATE,
     /* These follow from the cause of the node's failure. */
-    ADVISE_FIND_CAUSE, /* the log, the checksum, and a different binary only on a condition */
+    ADVISE_FIND_CAUSE, /* the log, and each way out with its condition */
     ADVISE_FIX_BINARY,
     ADVISE_EARLIER_VERSION,
-    ADVISE_FIX_SETTING,
+    ADVISE_FIX_FLAG,
     ADVISE_GIVE_RESOURCES,
-    ADVISE_LOAD_SNAPSHOT,
-    ADVISE_RESTORE_BACKUP,
-    ADVISE_REBUILD_DATA,
     ADVISE_REPLACE_STATE, /* the right binary, and then data that the wrong one has not touched */
     ADVISE_GIVE_UP,
     ADVISE_FIX_OR_LOSE, /* a return would lose records, so the operator has to choose */
@@ -112,10 +109,9 @@ enum halt_defect {
     DEFECT_UNKNOWN,
     DEFECT_BINARY, /* it lacks a handler, expects other stores, or cannot be loaded */
     DEFECT_TOO_EARLY,
-    DEFECT_SETTING,
+    DEFECT_FLAG,
     DEFECT_RESOURCES, /* memory, descriptors, a right or a port */
-    DEFECT_DATA,
-    DEFECT_STATE, /* it has computed a different state from the chain's, and has stored it */
+    DEFECT_STATE,     /* it has computed a different state from the chain's, and has stored it */
     DEFECT_COUNT,
 };
 
@@ -206,6 +202,9 @@ struct diagnosis {
 };
 
 struct diagnosis diagnosis_decide(const struct diagnosis_facts *facts);
+
+/* Returns whether a snapshot is among the ways out for an error that is not known (D3). */
+bool diagnosis_allows_snapshot(const struct diagnosis_facts *facts);
 
 /* Returns the situation's name, such as "too_few", or NULL for SITUATION_NONE. */
 const char *diagnosis_name_situation(enum situation situation);

@@ -6,6 +6,7 @@
 
 #define NODE_QUOTE_MAX 320
 
+/* The causes that a phrase proves. One that only hints at a cause decides nothing. */
 enum error_cause {
     ERROR_UNKNOWN,
     /* These blame the binary. */
@@ -17,10 +18,9 @@ enum error_cause {
     /* These are about the host. */
     ERROR_HOST_LACKS, /* room, memory, descriptors, a right or a port */
     ERROR_KILLED,     /* only a driver sees that */
-    ERROR_SETTING,    /* or a flag */
+    ERROR_FLAG,       /* the binary does not take one of its arguments */
     ERROR_SIGNER_AWAY,
-    /* These are about the data. */
-    ERROR_DATABASE,
+    /* This is about the data. */
     ERROR_WRONG_HASH,
 };
 

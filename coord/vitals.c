@@ -103,6 +103,19 @@ static void take_event(struct vitals *vitals, const struct vitals_event *event)
     case VITALS_SIGNING_STATE:
         vitals_take_signing_state(vitals, event);
         break;
+    case VITALS_RUN_BASIS:
+        vitals->run.basis = *event->basis;
+        break;
+    case VITALS_NEXT_BASIS:
+        vitals->next_basis = *event->basis;
+        break;
+    case VITALS_WORKING_BASIS:
+        vitals->working.run = vitals->run.number;
+        vitals->working.basis = vitals->next_basis = *event->basis;
+        break;
+    case VITALS_KEPT_BASIS:
+        vitals->working.basis = *event->basis;
+        break;
     case VITALS_BLOCK:
         take_block(vitals, event);
         break;

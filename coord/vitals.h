@@ -11,6 +11,7 @@
 
 #include "coord/charter.h"
 #include "coord/failure.h"
+#include "coord/request.h"
 #include "coord/signing_pace.h"
 #include "coord/units.h"
 #include "coord/verdict.h"
@@ -20,6 +21,8 @@
 #define VITALS_VERSION_MAX 64
 #define VITALS_MONIKER_MAX 80
 #define VITALS_TEXT_MAX 384
+#define VITALS_FILES_MAX 8
+#define VITALS_FILE_NAME_MAX 40
 
 /* --- a run of the node --- */
 
@@ -101,6 +104,31 @@ struct vitals_vote {
     bool is_in_halt;  /* the node still shows it, and the chain is believed to have halted */
 };
 
+/* One of the node's settings files, by a fingerprint of what its operator has written. */
+struct vitals_file {
+    char name[VITALS_FILE_NAME_MAX];
+    uint64_t content;
+};
+
+/* The version and the settings with which a run begins. A fingerprint of 0 is not known. */
+struct vitals_basis {
+    char version[REQUEST_VERSION_MAX]; /* as the driver calls it, or "" */
+    uint64_t installed;                /* of that version's files, or of its image */
+    uint64_t program;                  /* of the file that a supervisor starts */
+    uint64_t arguments;
+    bool has_files; /* they are known */
+    uint32_t file_count;
+    struct vitals_file files[VITALS_FILES_MAX];
+};
+
+/* How a version or the settings compare with those of the last run that has worked. */
+enum vitals_change {
+    VITALS_CHANGE_UNKNOWN,
+    VITALS_UNCHANGED,
+    VITALS_CHANGED,
+    VITALS_CHANGE_UNDONE, /* the latest run had a change, and the next one will not */
+};
+
 /* All that is known of one process of the node. A start erases it. */
 struct vitals_run {
     uint64_t number;
@@ -110,6 +138,7 @@ struct vitals_run {
     int64_t stage_ms;
     int64_t ended_ms;
     bool is_exit_counted;
+    struct vitals_basis basis;
 
     bool answers; /* to the latest question for its status */
     enum vitals_silence silence;
@@ -302,6 +331,11 @@ struct vitals {
     struct vitals_run run;
     /* The run before it. An answer or a failure that it has not had is that of an earlier one. */
     struct vitals_run previous;
+    struct {          /* the last run that has worked, which is stored */
+        uint64_t run; /* 0: it was before the agent's start */
+        struct vitals_basis basis;
+    } working;
+    struct vitals_basis next_basis; /* what a start would load; it is current in an outage */
     struct vitals_exits exits;
     int64_t unanswered_ms; /* since when no run has both answered and worked */
     int64_t silence_ms;    /* how long the latest such time has lasted */

@@ -36,6 +36,10 @@ enum vitals_event_kind {
     VITALS_BUSY,
     VITALS_HEIGHTS_OUTDATED,
     VITALS_SIGNING_STATE,
+    VITALS_RUN_BASIS,     /* the present run has begun with this */
+    VITALS_NEXT_BASIS,    /* a start would load this */
+    VITALS_WORKING_BASIS, /* the present run works, and this much of its basis is kept */
+    VITALS_KEPT_BASIS,    /* an earlier run has worked with this */
 
     /* These come from blocks and other nodes. */
     VITALS_BLOCK,
@@ -84,6 +88,7 @@ struct vitals_event {
         uint32_t peer_count;
         struct vitals_vote vote;
         const struct vitals_failure *failure;
+        const struct vitals_basis *basis;
         struct {
             const char *line;
             int64_t after_ms; /* it was logged after this time */

@@ -39,6 +39,28 @@ int64_t vitals_count_peers(const struct vitals *vitals);
 /* Returns for how long the node has had no peers although it needs some, or 0. */
 int64_t vitals_measure_alone_ms(const struct vitals *vitals);
 
+/* --- vitals_basis.c: what has changed since the node last worked --- */
+
+/* Returns whether the present run shows now that its version and its settings work. */
+bool vitals_does_run_work(const struct vitals *vitals);
+
+/* These compare a part of what has worked with the same part of a different basis. A file that only
+ * the latter has is no change, since the node has worked without it. */
+enum vitals_change vitals_compare_versions(const struct vitals_basis *worked,
+                                           const struct vitals_basis *other);
+enum vitals_change vitals_compare_file(const struct vitals_file *worked,
+                                       const struct vitals_basis *other);
+enum vitals_change vitals_compare_arguments(const struct vitals_basis *worked,
+                                            const struct vitals_basis *other);
+enum vitals_change vitals_compare_settings(const struct vitals_basis *worked,
+                                           const struct vitals_basis *other);
+
+/* These return whether a change can explain why the node does not work. */
+enum vitals_change vitals_find_version_change(const struct vitals *vitals);
+enum vitals_change vitals_find_settings_change(const struct vitals *vitals);
+/* Returns whether a run that began in the present outage has failed too. */
+bool vitals_was_restart_tried(const struct vitals *vitals);
+
 /* --- vitals_stage.c: the stages and their limits --- */
 
 enum vitals_limit {

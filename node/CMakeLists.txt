@@ -82,6 +82,8 @@ add_library(stagger_node STATIC
     backup/tree_changes.c
     backup/tree_compare.c
     backup/version_copy.c
+    backup/working_copy.c
+    backup/working_copy_advice.c
     base/argv.c
     base/aside.c
     base/disk.c
@@ -355,6 +357,7 @@ add_library(stagger_node STATIC
     group/list.c
     group/report.c
     group/watch.c
+    guard/basis.c
     guard/boot_bar.c
     guard/budget.c
     guard/cause.c
@@ -519,6 +522,7 @@ add_library(stagger_node STATIC
     state/self.c
     status/account.c
     status/advice.c
+    status/advice_way_out.c
     status/alarm.c
     status/alarm_file.c
     status/alarm_misses.c
@@ -533,6 +537,7 @@ add_library(stagger_node STATIC
     status/concern_follower.c
     status/concern_group.c
     status/concern_halt.c
+    status/concern_hidden.c
     status/concern_keep.c
     status/concern_key.c
     status/concern_list.c

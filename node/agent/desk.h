@@ -127,6 +127,7 @@ struct agent_waiter {
     struct instant releases_since;
     bool is_forced;
     bool until_boot; /* its success makes the maintenance end with the boot (boot_pause.h) */
+    uint64_t run;    /* of the node, when it began to wait */
     struct agent_shown shown;
 };
 

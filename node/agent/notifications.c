@@ -59,6 +59,7 @@ void agent_notifications_poll(struct agent *agent)
     concerns_add_pages_for_misses(agent, all);
     concerns_add_page_before_jail(agent, all);
     concerns_add_page_for_halt(agent, all);
+    concerns_add_nodes_error(agent, all);
     all->does_node_work = concerns_show_working_node(agent, all);
     open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
                        agent->self.chain_id, all);

@@ -6,6 +6,7 @@
 #include "node/agent/recorder.h"
 #include "node/agent/stop_gate.h"
 #include "node/group/group.h"
+#include "node/guard/basis.h"
 #include "node/guard/boot_bar.h"
 #include "node/home/databases.h"
 #include "node/home/holder.h"
@@ -193,6 +194,7 @@ static void note_start(void *owner)
 {
     writer_take_start(owner);
     guard_note_start(owner);
+    basis_note_start(owner);
     agent_report_unchecked_start(owner);
     boot_bar_lift(owner);
 }

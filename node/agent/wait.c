@@ -13,8 +13,10 @@
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
 
 #define MOVED_MS 60000
+#define FAILED_STARTS 2 /* one can be a kill */
 
 /* --- judging: the answer, or NULL while there is none --- */
 
@@ -159,9 +161,33 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
 #define IN_SET "restarted, and in the set again"
 #define ON_TRIAL "; the version is still on trial, as `stagger status` shows"
 
+/* Returns whether the node has failed again and again since the request, with a version from which
+ * the agent has no way back. One that only lacks its remote signer starts once that returns. */
+static bool does_start_keep_failing(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    bool is_last_version = guard_is_plain_restart(agent) || !life_is_changing(&agent->owner.life) ||
+                           m->step == STEP_RESTORE;
+    if (agent->vitals.run.answers || agent_node_or_chain_is_upgrading(agent) ||
+        waiter->request.stage == REQUEST_WAITING || vitals_is_signer_away(&agent->vitals) ||
+        !is_last_version || agent->vitals.run.number <= waiter->run)
+        return false;
+    if (m->step == STEP_RESTORE && !guard_is_plain_restart(agent))
+        return m->attempts >= FAILED_STARTS;
+    return vitals_has_run_ended(&agent->vitals) &&
+           agent->vitals.run.number >= waiter->run + FAILED_STARTS &&
+           (vitals_is_crashing(&agent->vitals) || agent_turn_cannot_start(agent));
+}
+
 static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool rebooted = waiter->commanded; /* by `reboot` or `rollback` */
+    if (rebooted && does_start_keep_failing(agent, waiter))
+        return json_refusal(COMMAND_FAILED, "node",
+                            "the node keeps failing to start, and `stagger status` shows the way "
+                            "out; the agent keeps trying: %s",
+                            *agent->node.failure ? last_words_describe_failure(agent).text
+                                                 : last_words_describe_exit(agent).text);
     if (!agent_is_idle(agent) ||
         (rebooted && (agent_node_or_chain_is_upgrading(agent) || is_doubtful(agent))))
         return NULL;
@@ -373,6 +399,7 @@ void agent_wait(struct agent *agent, struct agent_waiter waiter)
     assert(place < agent->desk->waiters + CONTROL_CLIENTS_MAX);
     const struct agent_shown now = shown_now(agent);
     *place = waiter;
+    place->run = agent->vitals.run.number;
     place->shown.said_count = now.said_count; /* and no line: so the first look is news */
     place->shown.event_count = now.event_count;
     look(agent, place, &now);

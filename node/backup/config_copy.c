@@ -282,6 +282,81 @@ char *config_merge(const char *home, const char *name, const char *saved, const 
     return text;
 }
 
+static bool is_key_of_signer(const struct preserved_key *staying)
+{
+    return strncmp(staying->key, "priv", strlen("priv")) == 0;
+}
+
+static bool has_key_twice(const char *text, const char *key)
+{
+    const struct line first = find_value(text, key);
+    return first.begin && !strchr(key, '.') && find_value(first.begin + first.length, key).begin;
+}
+
+/* Returns whether most of the file is gone, as after a power cut or a full disk. */
+static bool is_torn(const char *saved, const char *present)
+{
+    const size_t length = strlen(present);
+    return length < strlen(saved) / 2 && strncmp(saved, present, length) == 0;
+}
+
+char *config_merge_as_it_is(const char *home, const char *name, const char *saved,
+                            const char *present)
+{
+    char *text = config_merge(home, name, saved, present, false);
+    for (size_t i = 0; text && i < sizeof preserved_keys / sizeof *preserved_keys; i++) {
+        const struct preserved_key *staying = &preserved_keys[i];
+        if (strcmp(name, staying->file) != 0)
+            continue;
+        const struct line merged = find_value(text, staying->key);
+        if (is_key_of_signer(staying) && has_key_twice(present, staying->key)) {
+            free(text);
+            text = NULL;
+        } else if (merged.begin && !find_value(present, staying->key).begin &&
+                   is_key_of_signer(staying) && !is_torn(saved, present)) {
+            text = drop_line(text, merged);
+        }
+    }
+    return text;
+}
+
+char *config_keep_present_value(const char *home, char *text, const char *present, const char *key)
+{
+    return preserve_present_value(home, text, present,
+                                  &(struct preserved_key){"config.toml", key, ABSENT_RETURNS});
+}
+
+/* Returns whether the key has the same value in both texts. Without a line it is empty or zero. */
+static bool is_value_same(const char *one, const char *other, const char *key)
+{
+    char values[2][NODE_CONFIG_VALUE_MAX];
+    const char *const texts[] = {skip_bom(one), skip_bom(other)};
+    const struct line lines[] = {find_value(one, key), find_value(other, key)};
+    if (lines[0].begin && lines[1].begin)
+        return lines[0].length == lines[1].length &&
+               memcmp(lines[0].begin, lines[1].begin, lines[0].length) == 0;
+    for (size_t i = 0; i < 2; i++)
+        if (!node_config_copy_value(texts[i], key, values[i]) || strcmp(values[i], "0") == 0)
+            values[i][0] = '\0';
+    return strcmp(values[0], values[1]) == 0;
+}
+
+void config_list_staying_differences(const char *name, const char *saved, const char *present,
+                                     struct config_keys *keys)
+{
+    for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++) {
+        const struct preserved_key *staying = &preserved_keys[i];
+        const bool is_doubled = is_key_of_signer(staying) && has_key_twice(present, staying->key);
+        if (strcmp(name, staying->file) != 0 || is_torn(saved, present) ||
+            (is_value_same(saved, present, staying->key) && !is_doubled))
+            continue;
+        const size_t used = strlen(keys->names);
+        snprintf(keys->names + used, sizeof keys->names - used, "%s%s", used > 0 ? " and " : "",
+                 staying->key);
+        keys->has_signer |= is_key_of_signer(staying);
+    }
+}
+
 /* --- the remote signer --- */
 
 /* Returns the value of the remote signer's line in a config.toml, which can be NULL. */

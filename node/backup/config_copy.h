@@ -43,6 +43,25 @@ MUST_CHECK bool config_save(const char *home, int to, struct fault *fault);
 char *config_merge(const char *home, const char *name, const char *saved, const char *present,
                    bool is_rollback);
 
+/* Does the same for a command that the operator types, and also leaves out such a line if he has
+ * removed it. Only a file that is torn gets it back. Returns NULL if `present` has one of the
+ * signer's keys twice, since it is not known which value is meant. */
+char *config_merge_as_it_is(const char *home, const char *name, const char *saved,
+                            const char *present);
+
+/* Returns `text`, which it takes over, with the value that this key has in `present`. */
+char *config_keep_present_value(const char *home, char *text, const char *present, const char *key);
+
+/* Keys whose values no merge changes. */
+struct config_keys {
+    char names[200]; /* joined by " and " */
+    bool has_signer;
+};
+
+/* Adds those of the file `name` in which the two texts differ. */
+void config_list_staying_differences(const char *name, const char *saved, const char *present,
+                                     struct config_keys *keys);
+
 /* Reads the remote signer's address from the node's config.toml; "" if its line is empty. Returns
  * false if there is no such line. */
 bool config_read_signer(const char *home, char signer[PATH_MAX]);

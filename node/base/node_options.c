@@ -104,6 +104,29 @@ void node_options_set_unit_reader(node_options_unit_reader *reader)
     unit_reader = reader;
 }
 
+static FILE *unit_text; /* what node_options_read_unit() is writing */
+
+static void print_unit_command(const char *program, char *const *args, char *const *environment)
+{
+    (void)program;
+    for (; args && *args; args++)
+        (void)fprintf(unit_text, "%s\n", *args);
+    for (; environment && *environment; environment++)
+        (void)fprintf(unit_text, "%s\n", *environment);
+}
+
+bool node_options_read_unit(char *text, size_t size)
+{
+    memset(text, 0, size);
+    unit_text = *start_unit && unit_reader ? fmemopen(text, size - 1, "w") : NULL;
+    if (!unit_text)
+        return false;
+    unit_reader(start_unit, print_unit_command);
+    (void)fclose(unit_text);
+    unit_text = NULL;
+    return *text != '\0';
+}
+
 /* --- flags and variables --- */
 
 static char normalise_key_char(char c)

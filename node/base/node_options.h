@@ -33,6 +33,10 @@ void node_options_set_unit(const char *unit);
 /* Registers the function that reads the node's command from its systemd unit. */
 void node_options_set_unit_reader(node_options_unit_reader *reader);
 
+/* Writes the arguments and the variables that the node's unit has now, one in each line. Returns
+ * false if that cannot be read. Only the thread of the loop can call it. */
+bool node_options_read_unit(char *text, size_t size);
+
 /* Records a flag of the node's container, which counts while that is stopped too; "" for none. */
 void node_options_set_container_flag(const char *key, const char *value);
 

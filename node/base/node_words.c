@@ -19,9 +19,8 @@
 
 /* --- the cause --- */
 
-/* Returns the cause that a text shows, and sets *at to its words, or to NULL. The order matters. A
- * plan's name can be any words. A database that is locked, lacks a right or lacks room is not
- * damaged, nor is one that the binary cannot load because it registers the wrong stores. */
+/* Returns the cause that a text proves, and sets *at to its words, or to NULL. The order matters,
+ * since a plan's name can be any words. */
 static enum error_cause locate_cause(const char *text, const char **at)
 {
     static const struct {
@@ -35,12 +34,10 @@ static enum error_cause locate_cause(const char *text, const char **at)
                  {PHRASE_ADDRESS_IN_USE, ERROR_HOST_LACKS},
                  {PHRASE_CANNOT_LOAD, ERROR_CANNOT_LOAD},
                  {PHRASE_SIGNER_AWAY, ERROR_SIGNER_AWAY},
-                 {PHRASE_UNKNOWN_FLAG, ERROR_SETTING},
-                 {PHRASE_BAD_SETTING, ERROR_SETTING},
+                 {PHRASE_UNKNOWN_FLAG, ERROR_FLAG},
+                 {PHRASE_BAD_FLAG, ERROR_FLAG},
                  {PHRASE_WRONG_STORES, ERROR_WRONG_STORES},
-                 {PHRASE_DATABASE_BROKEN, ERROR_DATABASE},
-                 {PHRASE_WRONG_HASH, ERROR_WRONG_HASH},
-                 {PHRASE_APP_HASH, ERROR_WRONG_HASH}};
+                 {PHRASE_WRONG_HASH, ERROR_WRONG_HASH}};
     for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) {
         *at = phrase_find(text, signs[i].phrase);
         if (*at)
@@ -147,30 +144,29 @@ static enum words_rank rank_line(const struct node_line *line)
 }
 
 /* Returns whether a line of this rank and cause explains an exit better than the present words. A
- * node outlives the loss of its signer, so that does not explain a later crash. What follows a last
- * word without a logger can be the rest of a stranger's text. */
+ * crash outranks what the node has outlived, except a lack on its host, of which it can be the
+ * result. What follows a last word without a logger can be the rest of a stranger's text. */
 static bool explains_better(const struct node_words *words, enum words_rank rank,
                             enum error_cause cause, enum line_level level)
 {
-    bool is_outlived = words->cause == ERROR_SIGNER_AWAY && rank == WORDS_CRASH;
+    bool is_outlived =
+        rank == WORDS_CRASH && words->rank < WORDS_CRASH && words->cause != ERROR_HOST_LACKS;
     bool is_sequel = level == LINE_UNLOGGED && words->rank == WORDS_CRASH && rank < WORDS_CRASH;
     if (words->cause == ERROR_NO_HANDLER && level == LINE_UNLOGGED && rank < WORDS_CRASH)
         return false;
-    if ((words->cause == ERROR_UNKNOWN) == (cause == ERROR_UNKNOWN) || is_outlived || is_sequel)
+    if ((words->cause == ERROR_UNKNOWN) == (cause == ERROR_UNKNOWN) || is_outlived || is_sequel ||
+        (words->cause == ERROR_SIGNER_AWAY && rank == WORDS_CRASH))
         return rank >= words->rank;
     return cause != ERROR_UNKNOWN;
 }
 
-/* Returns the cause that a line of this rank shows. Each start mentions the app hash, and a line
- * without a known prefix can be such news. */
+/* Returns the cause that a line of this rank proves. A rejected proposal can be the proposer's
+ * fault. */
 static enum error_cause find_cause_of_line(const struct node_line *line, enum words_rank rank)
 {
     if (rank < WORDS_ERROR || phrase_is_in(line->text, PHRASE_PROPOSAL_REJECTED))
         return ERROR_UNKNOWN;
-    enum error_cause cause = node_words_find_cause(line->text);
-    bool is_mention = cause == ERROR_WRONG_HASH && !phrase_is_in(line->text, PHRASE_WRONG_HASH);
-    return is_mention && line->level == LINE_UNLOGGED && rank == WORDS_ERROR ? ERROR_UNKNOWN
-                                                                             : cause;
+    return node_words_find_cause(line->text);
 }
 
 void node_words_follow(void *words, const struct node_line *line)

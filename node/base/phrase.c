@@ -42,12 +42,8 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_HELP_HINT] = ANY_OF("Use \""),
     [PHRASE_UNKNOWN_FLAG] = ANY_OF("unknown flag: "),
     [PHRASE_UNKNOWN_HELP_TOPIC] = ANY_OF("Unknown help topic"),
-    [PHRASE_BAD_SETTING] =
-        ANY_OF("set min gas price", "minimum gas price", "minimum-gas-prices", "error in app.toml",
-               "error in config file", "while parsing config", "failed to merge configuration",
-               "config.toml", "app.toml", "client.toml", "unknown db_backend", "invalid pruning",
-               "failed to parse log level", "unknown pruning strategy", "unknown shorthand flag",
-               "flag needs an argument", "bad flag syntax", "\" flag: "),
+    [PHRASE_BAD_FLAG] =
+        ANY_OF("unknown shorthand flag", "flag needs an argument", "bad flag syntax", "\" flag: "),
     [PHRASE_DATABASE_BROKEN] =
         ANY_OF("failed to initialize database", "leveldb", "failed to load latest version",
                "failed to load store", "version does not exist", "value missing for hash",
@@ -58,7 +54,6 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_CONSENSUS_FAILURE] = ANY_OF("CONSENSUS FAILURE"),
     [PHRASE_WRONG_HASH] = ANY_OF("wrong Block.Header.AppHash", "wrong Block.Header.LastResultsHash",
                                  "AppHash does not match"),
-    [PHRASE_APP_HASH] = ANY_OF("AppHash", "app hash"),
     [PHRASE_PROPOSAL_REJECTED] = ANY_OF("prevoting nil", "ProposalBlock is invalid"),
     [PHRASE_BLOCK_COMMITTED] = ANY_OF("committed state"),
     [PHRASE_WAL_REPLAYED] = ANY_OF("Replay: Done"),

@@ -36,14 +36,13 @@ enum phrase {
     PHRASE_HELP_HINT,
     PHRASE_UNKNOWN_HELP_TOPIC,
     PHRASE_UNKNOWN_FLAG,    /* its name follows */
-    PHRASE_BAD_SETTING,     /* the node refuses its configuration */
-    PHRASE_DATABASE_BROKEN, /* as a copy can be that was made while the node wrote */
+    PHRASE_BAD_FLAG,        /* it is known, and written wrongly */
+    PHRASE_DATABASE_BROKEN, /* only a hint, by which a rehearsal recognises a bad copy */
     PHRASE_WRONG_STORES,    /* the binary expects other stores than the data have */
 
     /* consensus */
     PHRASE_CONSENSUS_FAILURE,
     PHRASE_WRONG_HASH,
-    PHRASE_APP_HASH, /* any mention of it */
     PHRASE_PROPOSAL_REJECTED,
     PHRASE_BLOCK_COMMITTED,
     PHRASE_WAL_REPLAYED,

@@ -153,6 +153,8 @@ static void on_log_line(void *owner, const struct node_line *line)
         cause->has_replayed |= phrase_is_in(line->text, PHRASE_WAL_REPLAYED);
     }
     failure_update_from_rejection(&cause->rejection, line);
+    if (phrase_is_in(line->text, PHRASE_ROUND_WAS_SIGNED))
+        memcpy(cause->refused_vote, node_words_quote(line->text).quote, sizeof cause->refused_vote);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
     guard_take_key_news(agent, line);
@@ -163,6 +165,7 @@ static void clear_cause(struct agent *agent)
 {
     struct guard_cause *cause = &agent->guard.cause;
     cause->rejection = (struct failure_line){.kind = FAILURE_NONE};
+    cause->refused_vote[0] = '\0';
     cause->exits_at_failure = 0;
     cause->signer.connections = 0;
 }
@@ -201,7 +204,8 @@ void guard_load_failure_cause(struct agent *agent)
             .line = {.kind = (enum failure_kind)kind, .is_measured = in_bool(kept, "measured")},
             .height = (uint64_t)in_number(kept, "height")};
         text_fit(failure.line.text, sizeof failure.line.text, "%s", in_text(kept, "text"));
-        failure.line.cause = node_words_find_cause(failure.line.text);
+        failure.line.cause = kind == FAILURE_WRONG_HASH ? ERROR_WRONG_HASH
+                                                        : node_words_find_cause(failure.line.text);
         take_failure(agent, failure);
         cause->seen_height = failure.height;
         cause->is_saved = true;

@@ -2,6 +2,7 @@
 #include "node/guard/guard.h"
 
 #include "node/base/recent.h"
+#include "node/guard/basis.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/evidence.h"
 #include "node/guard/stopped.h"
@@ -73,6 +74,7 @@ void guard_poll(struct agent *agent)
         return;
     stopped_poll(agent);
     poll_loaded_files(agent);
+    basis_poll(agent);
     guard_find_failure_cause(agent);
     guard_poll_migration(agent);
     if (agent->instance.suspended) { /* coord/UPGRADE.md decides on all but the key */

@@ -55,6 +55,7 @@ struct concern {
     struct concern_sequel sequel;
     bool is_recovering; /* fixed, but this validator does not sign yet */
     bool is_earlier;    /* seen by a previous agent, and nothing is known since */
+    bool is_remembered; /* no check has found it now, and nothing shows its end */
     bool is_outage;     /* the node or the validator does not do its job */
     /* A bit for each kind whose standing alert of an outage stands for this concern too. */
     uint32_t same_outage_as;

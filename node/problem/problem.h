@@ -18,7 +18,7 @@
 #define PROBLEM_WHY_MAX 800
 #define PROBLEM_QUOTE_MAX 500
 #define PROBLEM_RISK_MAX 500
-#define PROBLEM_STEPS_MAX 3
+#define PROBLEM_STEPS_MAX 8
 #define PROBLEM_GROUPS_MAX 5
 #define PROBLEM_NAMES_MAX 5 /* in one group; the others are counted */
 #define PROBLEM_NAME_MAX 41
@@ -79,7 +79,7 @@ __attribute__((format(printf, 2, 3))) void problem_warn(struct problem *problem,
                                                         ...);
 /* Sets the words of a node or a stranger, unless they are empty. */
 void problem_quote(struct problem *problem, enum quote_source source, const char *words);
-/* Appends a step, unless it is empty, an earlier one has its command, or there are three. */
+/* Appends a step, unless it is empty, an earlier one has its command, or there is no room. */
 void problem_advise(struct problem *problem, struct advice step);
 /* Adds a validator to the group with this role. With a NULL name it is only counted. */
 void problem_add_name(struct problem *problem, const char *role, const char *name);

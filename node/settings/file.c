@@ -238,6 +238,46 @@ static bool line_take(struct source *source, char *line)
     return pair_take(source, text_trim(line), equals + 1);
 }
 
+/* Returns whether the line begins the pair of this setting. `source` follows the sections. */
+static bool is_line_of(struct source *source, char *line, enum setting setting)
+{
+    enum setting found;
+    if (*line == '[')
+        (void)!section_take(source, line);
+    if (!is_pair(source, line))
+        return false;
+    line[strcspn(line, "=:")] = '\0';
+    return setting_find(source->section, text_trim(line), &found) && found == setting;
+}
+
+char *settings_replace_value(const char *text, enum setting setting, const char *value)
+{
+    struct source source = {.name = "", .section = ""};
+    char *copy = strdup(text), *result = NULL;
+    size_t from = 0, to = 0;
+    bool is_inside = false;
+    assert(copy);
+    for (char *rest = copy; rest;) {
+        char *line = strsep(&rest, "\n");
+        const size_t begin = (size_t)(line - copy), end = begin + strcspn(line, "\r");
+        const bool is_indented = is_blank(*line);
+        line[end - begin] = '\0';
+        line = text_trim(line);
+        if (!*line || *line == ';' || *line == '#')
+            continue;
+        if (!is_inside || !is_indented || is_pair(&source, line)) {
+            is_inside = is_line_of(&source, line, setting);
+            from = is_inside ? begin : from;
+        }
+        to = is_inside ? end : to;
+    }
+    free(copy);
+    if (to == 0 || asprintf(&result, "%.*s%s = %s%s", (int)from, text, setting_row(setting)->key,
+                            value, text + to) < 0)
+        return NULL;
+    return result;
+}
+
 static bool line_check(struct source *source, const char *line, size_t length)
 {
     for (size_t i = 0; i < length; i++)

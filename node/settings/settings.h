@@ -193,6 +193,10 @@ enum setting_source {
 };
 enum setting_source settings_source(const struct settings *settings, enum setting setting);
 
+/* Returns the text of a configuration file with this value in place of the setting's, to be freed.
+ * Returns NULL if the text has no line for it. */
+char *settings_replace_value(const char *text, enum setting setting, const char *value);
+
 /* Whether a setting has the same value in both. */
 bool settings_same(const struct settings *one, const struct settings *other, enum setting setting);
 

@@ -10,6 +10,7 @@
 #include "coord/key_history.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
+#include "node/backup/working_copy.h"
 #include "node/driver/node_log.h"
 #include "node/runtime/runtime.h"
 #include "node/home/signing_state.h"
@@ -49,8 +50,9 @@ struct guard_remote_signer {
 
 /* The search for why the node does not work. The vitals have the failure that it has found. */
 struct guard_cause {
-    struct failure_line rejection;    /* of a proposed block; it is no failure of this node */
-    char last_exit[RUNTIME_TEXT_MAX]; /* the driver's sentence */
+    struct failure_line rejection;     /* of a proposed block; it is no failure of this node */
+    char refused_vote[NODE_QUOTE_MAX]; /* its latest line about a round that its key has signed */
+    char last_exit[RUNTIME_TEXT_MAX];  /* the driver's sentence */
     struct guard_remote_signer signer;
     bool is_saved; /* failure.json exists */
     struct node_log log;
@@ -263,7 +265,22 @@ struct guard_naming {
     uint64_t content_before;  /* the fingerprint of its executables; 0: unknown */
 };
 
+/* What serves the comparison with the last run that has worked (guard/basis.h). */
+struct guard_basis {
+    bool is_loaded;
+    uint64_t noted_run; /* the latest whose basis the vitals know, */
+    pid_t noted_pid;    /* and its process then */
+    uint64_t stamp;     /* of the settings when `difference` was made; 0: the node works */
+    struct working_difference difference;
+    /* These are about the run that has worked. */
+    char program[PATH_MAX]; /* the file that a supervisor has started, or "" */
+    uint64_t era;
+    pid_t pid;
+    uint64_t start; /* of that process */
+};
+
 struct guard_state {
+    struct guard_basis basis;
     struct guard_naming naming;
     struct node_progress works; /* guard/migration.c */
     struct loaded loaded;

@@ -337,3 +337,15 @@ bool loaded_has_changed(const struct loaded *loaded, enum loaded_part part)
     uint64_t running = loaded->running.parts[part], on_disk = loaded->on_disk.parts[part];
     return running != 0 && on_disk != 0 && running != on_disk;
 }
+
+bool loaded_find_program(const struct loaded *loaded, const struct settings *settings,
+                         char path[PATH_MAX])
+{
+    char found[PATH_MAX], root[PROC_PATH_MAX];
+    if (loaded->process.pid == 0 || runtime_driver(settings)->takes_image ||
+        !find_file(settings, loaded->process.pid, LOADED_PROGRAM, found))
+        return false;
+    size_t length = strlen(text_fit(root, sizeof root, "/proc/%d/root", (int)loaded->process.pid));
+    text_fit(path, PATH_MAX, "%s", found + (strncmp(found, root, length) == 0 ? length : 0));
+    return true;
+}

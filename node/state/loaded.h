@@ -13,6 +13,8 @@
 #ifndef STAGGER_NODE_STATE_LOADED_H
 #define STAGGER_NODE_STATE_LOADED_H
 
+#include <limits.h>
+
 #include "node/base/identity.h"
 #include "node/settings/settings.h"
 
@@ -58,6 +60,11 @@ void loaded_poll(struct loaded *loaded, const struct settings *settings, const c
                  int first_pid, bool answers);
 
 bool loaded_has_changed(const struct loaded *loaded, enum loaded_part part);
+
+/* Writes the file on this host from which a supervisor has started the known process. Returns false,
+ * and leaves `path`, if there is none. */
+bool loaded_find_program(const struct loaded *loaded, const struct settings *settings,
+                         char path[PATH_MAX]);
 
 /* Returns "halt-height" or "halt-time". */
 const char *loaded_name_halt(enum loaded_halt halt);

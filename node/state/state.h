@@ -288,6 +288,7 @@ struct agent_node {
     } early_wait;
     struct {                  /* an upgrade at an agreed height (upgrade/agreed.h); 0: none */
         uint64_t height;      /* at which the node is to halt */
+        uint64_t written;     /* the halt-height that the agent has put into app.toml */
         uint64_t restart_by;  /* before which it needs a restart, to be armed or disarmed */
         bool is_start_unsafe; /* it might have halted there unseen */
         bool has_halted;      /* there, and the new version is not installed yet */

@@ -38,9 +38,7 @@ static struct advice advise_if_safe(const struct agent *agent, struct shell_line
     return advice_is_safe(agent, &command) ? advice_offer(command, "%s", sentence) : ADVICE_NONE;
 }
 
-/* Advises the version that the node's data need, if it has said that the present one has come too
- * early. A patch on trial is rolled back instead. */
-static struct advice advise_earlier_version(const struct agent *agent)
+struct advice advise_earlier_version(const struct agent *agent)
 {
     const struct failure_line *cause = &vitals_get_failure(&agent->vitals)->line;
     const char *const texts[] = {
@@ -56,9 +54,15 @@ static struct advice advise_earlier_version(const struct agent *agent)
 
 struct advice advise_on_absence(const struct agent *agent)
 {
-    return agent_is_in_maintenance(agent)
-               ? advice_offer(SHELL_LINE("stagger", "unpause"), "end the maintenance")
-               : remedy_advise_log(agent->settings);
+    const struct shell_line unpause = SHELL_LINE("stagger", "unpause");
+    if (!agent_is_in_maintenance(agent))
+        return remedy_advise_log(agent->settings);
+    if (guard_signs_elsewhere(agent) || status_does_spare_sign(agent))
+        return advice_say("leave this node down while a spare signs");
+    return guard_suspects_spare(agent)
+               ? advice_mention(unpause,
+                                "once no other host signs with its key, end the maintenance")
+               : advice_offer(unpause, "end the maintenance");
 }
 
 static struct advice advise_wait_for_restore(const struct agent *agent)

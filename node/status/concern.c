@@ -63,6 +63,7 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
     concerns_check_loaded(agent, all);
     concerns_check_proposals(agent, all);
     concerns_keep_sequels(agent, all);
+    concerns_pass_on_nodes_steps(agent, all);
     for (uint32_t i = 0; i < all->count; i++)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);

@@ -120,6 +120,13 @@ void concerns_check_group(const struct agent *agent, struct concerns *all);
  * That one gets the distance to jail. Call it after the checks that know causes. */
 void concerns_check_alarm(const struct agent *agent, struct concerns *all);
 
+/* Gives the steps and the error of a node that does not work to the concern that hides it, such as a
+ * jail. Call it when the list is complete. */
+void concerns_pass_on_nodes_steps(const struct agent *agent, struct concerns *all);
+/* Completes the list for the receivers of alerts: only one page of an outage goes out, so each gets
+ * the node's error. */
+void concerns_add_nodes_error(const struct agent *agent, struct concerns *all);
+
 /* Adds to `all` that a new agent has seen no evidence yet of a node that works. */
 void concerns_check_first_evidence(const struct agent *agent, struct concerns *all);
 

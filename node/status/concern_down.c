@@ -14,7 +14,7 @@
 #include "node/status/status.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
-#include "node/upgrade/situation.h"
+#include "node/upgrade/report.h"
 
 /* In multiples of limits.retry: the same for a node that is out of the set and has just been
  * started, and for one that replays blocks. */
@@ -129,9 +129,13 @@ static struct problem explain_hanging_node(const struct agent *agent, bool needs
         problem_make(agent_is_follower(agent) ? PROBLEM_NODE_SILENT : PROBLEM_NODE_HANGS);
     if (agent_is_follower(agent))
         problem_explain(&problem, "it is running");
-    problem_advise(&problem, advice_withhold_if(
-                                 needs_time, advice_add_condition("if it hangs, ",
-                                                                  advise_undo_or_restart(agent))));
+    const struct advice restart =
+        advice_add_condition("if it hangs, ", advise_undo_or_restart(agent));
+    if (!needs_time) {
+        advise_ways_out(agent, ERROR_UNKNOWN, restart, &problem);
+        return problem;
+    }
+    problem_advise(&problem, advice_withhold_if(true, restart));
     problem_advise(&problem, advice_add_condition("it may still be loading its data, so ",
                                                   remedy_advise_log(agent->settings)));
     return problem;
@@ -146,16 +150,6 @@ static struct problem explain_voting_node(const struct agent *agent)
     problem_advise(&problem, advice_say("check chain.node, and any proxy before it"));
     problem_advise(&problem, remedy_advise_log(agent->settings));
     return problem;
-}
-
-/* Adds where to look, and what to compare, if the node has exited with an error that is not known. */
-static void advise_on_unknown_error(const struct agent *agent, const struct node_words *words,
-                                    struct problem *problem)
-{
-    if (words->cause != ERROR_UNKNOWN || words->rank < WORDS_ERROR)
-        return;
-    problem_advise(problem, remedy_advise_log(agent->settings));
-    problem_advise(problem, situation_advise_comparison(agent));
 }
 
 bool status_explain_own_halt(const struct agent *agent, uint64_t shown, struct problem *problem)
@@ -194,9 +188,7 @@ static struct problem explain_exited_node(const struct agent *agent, const char 
         problem_advise(&problem, remedy_advise_log(agent->settings));
         return problem;
     }
-    problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
-    problem_advise(&problem, advise_start(agent));
-    advise_on_unknown_error(agent, words, &problem);
+    advise_ways_out(agent, words->cause, advise_start(agent), &problem);
     return problem;
 }
 
@@ -207,8 +199,7 @@ static struct problem explain_owed_start(const struct agent *agent, const char *
     struct problem problem = problem_make(PROBLEM_NODE_DOWN);
     problem_explain(&problem, "its start is owed, and is repeated until it succeeds");
     last_words_explain(&problem, trouble, words);
-    problem_advise(&problem, situation_advise_on_exit(agent, words->cause));
-    problem_advise(&problem, remedy_advise_log(agent->settings));
+    advise_ways_out(agent, words->cause, remedy_advise_log(agent->settings), &problem);
     problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "pause", "--reason", "repair"),
                                             "to end the repetitions, which needs no turn"));
     return problem;
@@ -219,11 +210,18 @@ static struct problem explain_owed_start(const struct agent *agent, const char *
 static struct problem explain_unreachable_node(const struct agent *agent, bool out)
 {
     struct problem problem = problem_make(PROBLEM_NODE_SILENT);
+    const char *home = place_home(agent->settings);
+    if (home && place_signs_remotely(home))
+        problem_advise(&problem, advice_say("check that its remote signer runs, without which it "
+                                            "exits at each start"));
     problem_advise(&problem, advise_start(agent));
     problem_advise(&problem,
                    advice_add_condition("if it runs, ", runtime_driver(agent->settings)->starts
                                                             ? advise_restart(agent)
                                                             : advice_say("correct chain.node")));
+    advise_ways_out(agent, last_words_get(agent)->cause, ADVICE_NONE, &problem);
+    if (last_words_get(agent)->rank >= WORDS_ERROR)
+        problem_quote(&problem, QUOTE_NODE, last_words_get(agent)->quote);
     if (out && is_unanswered_for_long(agent) && !settings_watches_only(agent->settings) &&
         agent->core.own.status == COORD_IS_PAUSED)
         problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "tx", "unpause", "--force"),
@@ -336,5 +334,26 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         *problem = explain_hanging_node(agent, true);
     else
         *problem = explain_unreachable_node(agent, out);
+    return true;
+}
+
+bool status_explain_silent_node(const struct agent *agent, struct problem *problem)
+{
+    const struct vitals *vitals = &agent->vitals;
+    if (status_explain_node_down(agent, false, problem))
+        return problem->code != PROBLEM_NODE_STARTING;
+    const bool is_silent = !vitals->run.answers && !vitals_signs_without_rpc(vitals) &&
+                           !vitals_is_node_voting(vitals) &&
+                           vitals_measure_unanswered_ms(vitals) > 0;
+    const bool has_lasted =
+        vitals->outage.was_critical ||
+        vitals_measure_unanswered_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_DOWN_LIMIT);
+    if (!is_silent || !has_lasted || !agent_node_is_meant_to_run(agent) ||
+        planned_explains_absence(agent) || status_is_node_starting(agent))
+        return false;
+    *problem = can_runtime_see_node(agent)
+                   ? explain_hanging_node(agent, guard_is_node_loading(agent) ||
+                                                     is_start_unfinished(agent))
+                   : explain_unreachable_node(agent, false);
     return true;
 }

@@ -85,6 +85,7 @@ static struct concern *add_remembered(const struct agent *agent, const struct kn
     struct concern *concern = concern_add(agent, all, known->level, problem);
     concern_set_case(concern, known->case_of, known->subject);
     concern->since_ms = known->since_ms;
+    concern->is_remembered = true;
     concern->settle_ms = known->kind == MESSAGE_NODE ? PROBLEM_DOWN_SETTLE_MS : 0;
     return concern_raise(all, concern);
 }

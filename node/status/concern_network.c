@@ -66,6 +66,25 @@ static void add_down_validators(const struct agent *agent, struct problem *probl
             problem_add_name(problem, "down", get_validator_name(agent, v, name));
 }
 
+/* Adds what this host has to do in a halt, as the diagnosis of an upgrade would: put a lost WAL
+ * back, or undo a patch with which the node does not vote. */
+static void add_own_part_in_halt(const struct agent *agent, struct problem *problem)
+{
+    const bool has_lost_vote = situation_has_lost_own_vote(agent);
+    const bool lacks_vote =
+        json_is_false(json_object_get(rollcall_get(agent->rollcall), "own_vote"));
+    if (has_lost_vote) {
+        problem_explain(problem, "this validator cannot vote");
+        problem_quote(problem, QUOTE_NODE, agent->guard.cause.refused_vote);
+    }
+    if (has_lost_vote || situation_is_signing_state_ahead(agent))
+        situation_advise_on_signing_state(agent, problem);
+    else if (lacks_vote && guard_is_patch_on_trial(agent))
+        problem_advise(problem,
+                       advice_withhold_if(true, advice_add_condition("if its patch does not vote, ",
+                                                                     advise_undo(agent))));
+}
+
 /* Explains that the whole chain has stopped, and whom to call. The last commits show only who was
  * down before, so the votes for the next block are preferred. */
 static struct problem explain_stopped_chain(const struct agent *agent)
@@ -73,9 +92,9 @@ static struct problem explain_stopped_chain(const struct agent *agent)
     struct problem problem = problem_make(PROBLEM_CHAIN_STOPPED);
     problem_explain(&problem, "no block has come after block %" PRIu64,
                     view_head(agent_view(agent)).n);
-    problem_advise(&problem, advice_say("keep this node running, and contact the other operators"));
-    if (situation_is_signing_state_ahead(agent))
-        problem_advise(&problem, situation_advise_on_signing_state(agent));
+    add_own_part_in_halt(agent, &problem);
+    problem_advise(&problem, advice_say("%skeep this node running, and contact the other operators",
+                                        problem.step_count > 0 ? "otherwise " : ""));
     if (!rollcall_add_to_problem(rollcall_get(agent->rollcall), &problem))
         add_down_validators(agent, &problem);
     return problem;
@@ -122,9 +141,8 @@ static struct problem explain_node_left_behind(const struct agent *agent, uint64
     problem_explain(&problem, "it is at block %" PRIu64 ", and the others are at %" PRIu64, head,
                     theirs);
     status_explain_peers(agent, &problem);
-    problem_advise(&problem, advise_undo_or_restart(agent));
-    problem_advise(&problem, advice_say("if that does not help, check its peers and its disk"));
-    problem_advise(&problem, remedy_advise_log(agent->settings));
+    advise_ways_out(agent, ERROR_UNKNOWN, advise_undo_or_restart(agent), &problem);
+    problem_advise(&problem, advice_say("also check its peers and its disk"));
     return problem;
 }
 
@@ -136,11 +154,19 @@ static struct problem explain_unclear_silence(const struct agent *agent, uint64_
     problem_explain(&problem,
                     "the agent cannot tell whether this node is stuck or the chain has halted");
     status_explain_peers(agent, &problem);
-    problem_advise(&problem, advise_on_lone_node(agent));
+    if (situation_has_lost_own_vote(agent))
+        add_own_part_in_halt(agent, &problem);
+    else if (vitals_find_settings_change(&agent->vitals) == VITALS_CHANGED)
+        advise_ways_out(agent, ERROR_UNKNOWN, advise_restart(agent), &problem);
+    else
+        problem_advise(&problem, advise_on_lone_node(agent));
     problem_advise(&problem, advice_say("if that does not help, the chain has stopped: keep this "
                                         "node running, and contact the other operators"));
     problem_advise(&problem,
-                   advice_say("other people's nodes in chain.others would show which it is"));
+                   advice_say(rpc_endpoint_count(agent->rpc) > 1
+                                  ? "check why no stranger's node of chain.others shows it"
+                                  : "other people's nodes in chain.others would show "
+                                    "which it is"));
     (void)rollcall_add_to_problem(rollcall_get(agent->rollcall), &problem);
     return problem;
 }

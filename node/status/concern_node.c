@@ -8,6 +8,7 @@
 #include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/base/recent.h"
+#include "node/guard/basis.h"
 #include "node/guard/guard.h"
 #include "node/chain/obstacle.h"
 #include "node/backup/backup.h"
@@ -60,6 +61,7 @@ static void report_unknown_key(const struct agent *agent, struct concerns *all)
 {
     struct problem problem = problem_make_because(
         PROBLEM_UNKNOWN_KEY, "a node whose priv_validator_key.json is missing invents one");
+    problem_advise(&problem, basis_advise_on_signer_line(agent));
     problem_advise(&problem,
                    advice_mention(SHELL_LINE("stagger", "reboot"),
                                   "check that file and chain.node; once the key is back, "
@@ -149,15 +151,16 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
         &problem, "it %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching up",
         silent ? "signs nothing, and is at" : "shows", own, head - own);
     status_explain_peers(agent, &problem);
-    if (hangs)
-        problem_advise(&problem,
-                       advice_add_condition(vitals_count_peers(&agent->vitals) == 0
-                                                ? "check that its sentries or other peers run; if "
-                                                  "they do, "
-                                                : "",
-                                            advise_undo_or_restart(agent)));
-    problem_advise(&problem, advice_say("%scheck its peers and its disk",
-                                        hangs ? "if that does not help, " : ""));
+    if (hangs) {
+        const bool is_alone = vitals_count_peers(&agent->vitals) == 0;
+        advise_ways_out(
+            agent, ERROR_UNKNOWN,
+            advice_add_condition(
+                is_alone ? "check that its sentries or other peers run; if they do, " : "",
+                advise_undo_or_restart(agent)),
+            &problem);
+    }
+    problem_advise(&problem, advice_say("%scheck its peers and its disk", hangs ? "also " : ""));
     problem_advise(&problem, remedy_advise_log(agent->settings));
     concern_add(agent, all, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
@@ -324,40 +327,19 @@ static void check_room_of_silent_node(const struct agent *agent, struct concerns
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
-static bool has_backups(const struct settings *settings)
-{
-    struct backup backup;
-    char (*names)[BACKUP_NAME_MAX];
-    size_t count;
-    if (!backup_open(&backup, settings, NULL) || !backup_list(&backup, &names, &count, NULL))
-        return false;
-    free(names);
-    return count > 0;
-}
-
-/* Advises on the kind of failure that the node's log shows: free disk space, roll back, restart, or
- * restore its data. */
-static void advise_on_failure(const struct agent *agent, enum failure_kind kind,
+/* Advises on the failure that the node's log shows. */
+static void advise_on_failure(const struct agent *agent, const struct failure_line *failure,
                               struct problem *problem)
 {
-    const struct advice undo = advise_undo(agent);
-    if (kind == FAILURE_WRONG_HASH && advise_after_missed_height(agent, problem))
+    const bool has_wrong_state = failure->kind == FAILURE_WRONG_HASH;
+    if (has_wrong_state && advise_after_missed_height(agent, problem))
         return;
-    if (kind == FAILURE_DISK_FULL)
+    if (failure->kind == FAILURE_DISK_FULL)
         advise_on_full_disk(agent, problem);
-    else if (advice_exists(&undo))
-        problem_advise(problem, undo);
-    else if (kind != FAILURE_WRONG_HASH)
-        problem_advise(problem, advise_restart(agent));
-    else if (place_home(agent->settings) && has_backups(agent->settings))
-        problem_advise(
-            problem,
-            advice_offer(
-                SHELL_LINE("stagger", "backup", "list"),
-                "no restart fixes that: it needs the right binary, and a snapshot or one of these backups"));
+    else if (has_wrong_state)
+        advise_ways_out(agent, ERROR_WRONG_HASH, advise_undo(agent), problem);
     else
-        problem_advise(problem, advice_say("no restart fixes that: it needs the right binary, and "
-                                           "its data from a snapshot"));
+        advise_ways_out(agent, failure->cause, advise_undo_or_restart(agent), problem);
 }
 
 bool status_is_hash_disputed(const struct agent *agent)
@@ -393,7 +375,7 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
                                             "compare versions and app hashes with the other "
                                             "operators"));
     } else {
-        advise_on_failure(agent, cause->kind, &problem);
+        advise_on_failure(agent, cause, &problem);
     }
     if (cause->is_measured)
         problem_explain(&problem, "%s", cause->text);
@@ -401,10 +383,6 @@ static void report_logged_failure(const struct agent *agent, struct concerns *al
         problem_quote(&problem, QUOTE_NODE, cause->text);
     if (problem_get_remedy(&problem).count == 0)
         problem_advise(&problem, remedy_advise_log(agent->settings));
-    if (cause->kind == FAILURE_CONSENSUS && cause->cause == ERROR_UNKNOWN) {
-        problem_advise(&problem, remedy_advise_log(agent->settings));
-        problem_advise(&problem, situation_advise_comparison(agent));
-    }
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 
@@ -437,6 +415,7 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
                  "enough of its cosigners run";
     struct problem problem = problem_make(PROBLEM_SIGNER_AWAY);
     problem_quote(&problem, QUOTE_NODE, line);
+    problem_advise(&problem, basis_advise_on_signer_line(agent));
     problem_advise(&problem, advice_say("%s", repair));
     problem_advise(&problem, advice_add_condition(stays_down ? "then " : "", next));
     problem_warn(&problem, "no restart and no other version helps without the signer");

@@ -113,6 +113,9 @@ bool status_has_outage(const struct agent *agent);
 bool status_is_back_in_halt(const struct agent *agent);
 /* Returns whether a node answers and has the databases, although the driver does not see it. */
 bool status_is_node_stray(const struct agent *agent);
+/* Explains a node that should run and has given no answer for a while, however little that costs
+ * now. Returns false if that is not so, or if it is still starting. */
+bool status_explain_silent_node(const struct agent *agent, struct problem *problem);
 /* Says that the node is starting, and where to watch that. */
 struct problem status_explain_start(const struct agent *agent);
 /* Returns whether the node's own halt-height or halt-time has stopped it at the block `shown`. Only
@@ -138,6 +141,13 @@ bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy);
 struct advice advise_start(const struct agent *agent);
 /* Advises `unpause` in a maintenance, and otherwise a look at the node's log. */
 struct advice advise_on_absence(const struct agent *agent);
+/* Advises the version that the node's data need, if it has said that the present one has come too
+ * early. A patch on trial is rolled back instead. */
+struct advice advise_earlier_version(const struct agent *agent);
+/* Adds all steps that lead out for a node that exits or hangs (advice_way_out.c). `cause` is what its
+ * error proves, and `restart` the step that gets it running if nothing else is wrong. */
+void advise_ways_out(const struct agent *agent, enum error_cause cause, struct advice restart,
+                     struct problem *problem);
 /* Advises how to restart a node that runs and does not work. */
 struct advice advise_restart(const struct agent *agent);
 /* Says how a maintenance continues in which the operator stops the node. */

@@ -334,6 +334,7 @@ static void publish_heights(struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     agent->node.agreed.height = agreed_find_wanted_height(record);
+    agent->node.agreed.written = record->written;
     agent->node.agreed.restart_by = find_restart_height(agent);
     agent->node.agreed.is_start_unsafe = agreed_might_pass_height(agent);
     agent->node.agreed.has_halted = record->stage == AGREED_HALTED;

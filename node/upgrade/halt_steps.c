@@ -13,6 +13,7 @@
 #include "node/base/argv.h"
 #include "node/base/name_text.h"
 #include "node/guard/guard.h"
+#include "node/guard/basis.h"
 #include "node/home/launch_settings.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/old_version.h"
@@ -314,9 +315,11 @@ static void adapt_settings_to_genesis(const struct halt *halt)
     struct fault fault;
     if (!launch_settings_adapt(halt->home, get_chain_id(halt, &halt->work.served), changes, &fault))
         agent_say_of_upgrade(halt->agent, LEVEL_UNUSUAL, halt->kept.name, "%s", fault.text);
-    if (*changes)
-        agent_say_of_upgrade(halt->agent, LEVEL_INFO, halt->kept.name,
-                             "the node starts from a genesis, so it now has %s", changes);
+    if (!*changes)
+        return;
+    basis_adapt_to_genesis(halt->agent, get_chain_id(halt, &halt->work.served));
+    agent_say_of_upgrade(halt->agent, LEVEL_INFO, halt->kept.name,
+                         "the node starts from a genesis, so it now has %s", changes);
 }
 
 bool halt_steps_prepare(struct halt *halt, struct node_step *step, struct fault *fault)

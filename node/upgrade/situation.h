@@ -103,15 +103,16 @@ void situation_add_to_report(const struct agent *agent, struct upgrade_report *r
 /* Returns the defect that an error with this cause shows. */
 enum halt_defect situation_classify_failure(enum error_cause cause);
 
-/* Returns the cure for this cause, which can be empty. It is for a node that keeps exiting outside
- * of an upgrade. */
-struct advice situation_advise_on_exit(const struct agent *agent, enum error_cause cause);
+/* Returns a step with this sentence about a setting or a flag, and with what makes the node's next
+ * start use that. */
+struct advice situation_advise_on_setting(const struct settings *settings, const char *sentence);
 
-/* Advises comparing the installed version with that of other operators. */
-struct advice situation_advise_comparison(const struct agent *agent);
+/* Returns the step after which the node starts with the arguments that have worked. */
+struct advice situation_advise_on_arguments(const struct agent *agent);
 
-/* Advises correcting a setting or a flag, and what makes the node's next start use that. */
-struct advice situation_advise_on_setting(const struct settings *settings);
+/* Returns whether the validator has signed for the block that the chain waits for, and its node has
+ * long lacked that vote or cannot get past it, as after a restore that has lost the WAL. */
+bool situation_has_lost_own_vote(const struct agent *agent);
 
 /* Returns whether the node rests below the height of its signing state, and no one is seen beyond
  * it. Such a validator cannot vote for the next block. A node without peers only lacks blocks,
@@ -120,7 +121,7 @@ bool situation_is_signing_state_ahead(const struct agent *agent);
 
 /* Says what is wrong with a signing state that is ahead, and when it can be reset. It has no remedy
  * to type, since only people can know that. */
-struct advice situation_advise_on_signing_state(const struct agent *agent);
+void situation_advise_on_signing_state(const struct agent *agent, struct problem *problem);
 
 /* --- situation_watch.c --- */
 

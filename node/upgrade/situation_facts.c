@@ -62,21 +62,6 @@ static void add_others_height(const struct agent *agent, uint64_t height,
         facts->of.course = COURSE_CONTINUES;
 }
 
-/* Returns whether the validator has signed for the block that the chain waits for, and its node has
- * long lacked that vote or cannot get past it, as after a restore that has lost the WAL. A
- * consensus that has never left round 0 can also stand because its version hangs. */
-static bool has_lost_own_vote(const struct agent *agent, const json_t *call)
-{
-    const struct guard_signing *signing = &agent->guard.signing;
-    bool stands = rollcall_has_no_votes(call) || rollcall_awaits_own_prevote(agent->rollcall);
-    bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
-                      (stands && signing->copy.point.round > 0);
-    return lacks_vote && !signing->is_file_lower &&
-           !is_recent(agent->vitals.run.height_ms, BEGINS_MS) &&
-           signing->copy.point.height == vitals_get_height(&agent->vitals) + 1 &&
-           (int64_t)signing->copy.point.round >= in_number(call, "round");
-}
-
 static enum halt_muteness find_muteness(const struct agent *agent)
 {
     const json_t *call = rollcall_get(agent->rollcall);
@@ -86,9 +71,7 @@ static enum halt_muteness find_muteness(const struct agent *agent)
     if (vitals_measure_alone_ms(&agent->vitals) > 0)
         return !has_own_vote && in_number(call, "back") > 0 ? MUTE_CUT_OFF : MUTE_ALONE;
     bool is_ahead = !has_own_vote && situation_is_signing_state_ahead(agent);
-    return is_ahead || (agent->vitals.run.answers && has_lost_own_vote(agent, call))
-               ? MUTE_SIGNING_STATE
-               : MUTE_NOT;
+    return is_ahead || situation_has_lost_own_vote(agent) ? MUTE_SIGNING_STATE : MUTE_NOT;
 }
 
 static enum halt_activity find_activity_of_node(const struct agent *agent, bool continues)
@@ -479,10 +462,12 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
-    bool can_join = m->begun && !m->blind && !m->given_up && !summary->is_past_return &&
+    bool can_join = m->begun && !m->blind && !summary->is_past_return &&
                     m->state != LADDER_STOPPING && m->state != LADDER_FAILED;
     if (m->over)
         return RETURN_OVER;
+    if (m->given_up) /* which is all that its operator can do for a return */
+        return RETURN_UNCALLED;
     if (loss_is_return_overdue(agent))
         return RETURN_OVERDUE;
     if (loss_is_return_held(agent))

@@ -8,6 +8,7 @@
 #include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/chain/unexported.h"
+#include "node/guard/basis.h"
 #include "node/guard/guard.h"
 #include "node/home/places.h"
 #include "node/rollcall/rollcall.h"
@@ -129,8 +130,8 @@ static void advise_binary(const struct wording *w, const char *sentence, bool is
     }
 }
 
-/* An error that is not known blames nothing. So the command to type shows the log, and a different
- * binary is only named with its condition. A node that stays frozen while the others continue is
+/* An error that is not known blames nothing. So the command to type shows the log, and each way
+ * out is only named with its condition. A node that stays frozen while the others continue is
  * restarted first, as it would be outside of an upgrade. */
 static void advise_on_unknown_error(const struct wording *w, struct problem *problem)
 {
@@ -142,6 +143,12 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
         (w->facts->of.is_frozen || has_outlived_error))
         problem_advise(problem, advice_offer(SHELL_LINE("stagger", "reboot"), "restart it"));
     problem_advise(problem, remedy_advise_log(w->agent->settings));
+    if (vitals_find_settings_change(&w->agent->vitals) == VITALS_CHANGED)
+        basis_advise_on_settings(w->agent, true, problem); /* the new version can need them */
+    if (*w->facts->words.quote)
+        problem_advise(problem,
+                       situation_advise_on_setting(w->agent->settings,
+                                                   "if the error is about a setting, correct it"));
     if (!is_return)
         problem_advise(
             problem, advice_mention(bring, "compare its checksum with the other operators, and "
@@ -154,6 +161,9 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
     if (wording_is_in_attempt(w) || !shell_has_command(&bring))
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "retry"),
                                                "once you have fixed the cause, try again"));
+    if (diagnosis_allows_snapshot(&w->facts->of))
+        problem_advise(problem, advice_say("if the others run the same binary and nothing else "
+                                           "helps, load a snapshot from after the upgrade"));
 }
 
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
@@ -299,14 +309,10 @@ static struct advice find_single_step(const struct wording *w)
     case ADVISE_EARLIER_VERSION:
         return offer_or_say(versions_advise(w->agent, w->report->name), VERSIONS_EARLIER_STEP,
                             "install the previous version");
-    case ADVISE_REBUILD_DATA:
-        return advice_offer(retry, "its data are unusable, so start it on fresh ones");
     case ADVISE_GIVE_UP:
         return advice_offer(SHELL_LINE("stagger", "upgrade", "give-up"),
                             "other agents report the same, so call for the old version, which "
                             "returns once more than two thirds do");
-    case ADVISE_SETTLE_SIGNING_STATE:
-        return situation_advise_on_signing_state(w->agent);
     case ADVISE_COMPARE:
         return w->facts->of.dispute == DISPUTE_GENESIS
                    ? advice_offer(retry, "keep the data, compare the exports and the versions with "
@@ -330,8 +336,6 @@ static void add_next_steps(const struct wording *w, struct problem *problem)
 {
     static const char *const by_hand[ADVISE_COUNT] = {
         [ADVISE_GIVE_RESOURCES] = "give the node what it lacks on this host",
-        [ADVISE_LOAD_SNAPSHOT] = "if the others run the same binary, its data are damaged, so load "
-                                 "a snapshot from after the upgrade",
         [ADVISE_START_SIGNER] = "its node lacks its signer, so start its remote signer",
         [ADVISE_CHECK_PEERS] = CHECK_PEERS,
         [ADVISE_FIND_OWN_VOTE] = "this validator is among them, although its node runs"};
@@ -339,17 +343,15 @@ static void add_next_steps(const struct wording *w, struct problem *problem)
     bool is_cut_off = w->facts->sees_no_others || w->facts->of.muteness >= MUTE_ALONE;
     if (by_hand[advice])
         advise_with_log(w, advice_say("%s", by_hand[advice]), problem);
-    else if (advice == ADVISE_FIX_SETTING)
-        advise_with_log(w, situation_advise_on_setting(w->agent->settings), problem);
+    else if (advice == ADVISE_FIX_FLAG)
+        advise_with_log(w, situation_advise_on_setting(w->agent->settings, "correct that flag"),
+                        problem);
     else if (advice == ADVISE_LOOK)
         advise_with_log(w, is_cut_off ? advice_say(CHECK_PEERS) : ADVICE_NONE, problem);
     else if (advice == ADVISE_RESTART)
         advise_on_frozen_node(w, problem);
-    else if (advice == ADVISE_RESTORE_BACKUP)
-        advise_with_log(w,
-                        advice_say("unless the binary is at fault, its data are damaged, so %s",
-                                   name_way_to_good_data(w)),
-                        problem);
+    else if (advice == ADVISE_SETTLE_SIGNING_STATE)
+        situation_advise_on_signing_state(w->agent, problem);
     else if (advice == ADVISE_SKIP)
         advise_skip(w, problem);
     else if (advice == ADVISE_MEND_STEP)

@@ -353,6 +353,19 @@ static struct shell_line advise_version_before_link(const struct agent *agent)
     return SHELL_LINE("stagger", "reboot", "--to", "VERSION");
 }
 
+struct shell_line versions_advise_build(const struct agent *agent)
+{
+    const struct runtime_driver *driver = runtime_driver(agent->settings);
+    const char *installed = agent->runtime ? runtime_installed(agent->runtime) : "";
+    if (driver->takes_image)
+        return SHELL_LINE("stagger", "reboot", "--to", "IMAGE");
+    if (driver->uses_tree && *installed)
+        return SHELL_LINE("stagger", "reboot", "--to", installed, "--file", "FILE");
+    return driver->reinit && settings_given(agent->settings, driver->reinit)
+               ? SHELL_LINE("stagger", "reboot", "--to", "VERSION")
+               : (struct shell_line){};
+}
+
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure)
 {
     const char *message = phrase_find(failure, PHRASE_BINARY_TOO_EARLY);
@@ -372,8 +385,13 @@ struct shell_line versions_advise_earlier(const struct agent *agent, const char 
         version = agent->owner.life.way_back.previous;
     else if (!program->has_tree)
         version = "";
+    if (*version && runtime_is_installed(agent->runtime, version)) /* it was replaced in place */
+        version = "";
+    /* Without such a version, the wrong release has the name of the right one. */
     const struct shell_line line =
-        SHELL_LINE("stagger", "reboot", "--to", *version ? version : "VERSION", "--force");
+        *version || !program->has_tree
+            ? SHELL_LINE("stagger", "reboot", "--to", *version ? version : "VERSION", "--force")
+            : versions_advise_build(agent);
     json_decref(history);
     return line;
 }
@@ -395,6 +413,8 @@ struct shell_line versions_advise(const struct agent *agent, const char *name)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");
     if (runtime_driver(agent->settings)->takes_image)
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--image", "IMAGE");
+    if (ready_awaits_download(agent->upgrade->program.ready, name))
+        return SHELL_LINE("stagger", "upgrade", "prepare");
     if (versions_get_kind(agent->settings) == VERSIONS_IN_TREE ||
         has_folders(&agent->upgrade->program))
         return SHELL_LINE("stagger", "upgrade", "prepare", "--name", name, "--file", "FILE");

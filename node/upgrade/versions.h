@@ -71,6 +71,10 @@ bool versions_are_unseen(const struct agent *agent);
  * only his own means can. */
 struct shell_line versions_advise(const struct agent *agent, const char *name);
 
+/* Returns the command that brings a different build of the installed version. It is empty if only
+ * the operator's own means can. */
+struct shell_line versions_advise_build(const struct agent *agent);
+
 /* Returns the command that installs the version from before an upgrade, if `failure` is the node's
  * message that its data have not reached that upgrade yet. Otherwise the command is empty. */
 struct shell_line versions_advise_earlier(const struct agent *agent, const char *failure);

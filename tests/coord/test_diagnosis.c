@@ -104,6 +104,8 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
 {
     bool is_quiet = found.situation == SITUATION_WORKING || found.situation == SITUATION_RETURNING;
     bool is_open = f->way_back != RETURN_NEVER && f->way_back != RETURN_OVER;
+    if (diagnosis_allows_snapshot(f) && (f->course != COURSE_CONTINUES || is_open))
+        return false;
     if (is_quiet != (found.advice == ADVISE_NOTHING))
         return false;
     if (found.situation == SITUATION_DISAGREEMENT) /* which keeps the data */
@@ -116,10 +118,6 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
         return (f->way_back == RETURN_HELD || f->way_back == RETURN_OVERDUE) &&
                f->course == COURSE_UNSEEN && found.level == DIAGNOSIS_CRITICAL &&
                found.row != SITUATION_TOO_FEW;
-    case ADVISE_LOAD_SNAPSHOT:
-        return f->defect == DEFECT_DATA && f->course == COURSE_CONTINUES && !is_open;
-    case ADVISE_RESTORE_BACKUP:
-        return f->defect == DEFECT_DATA && f->way_back == RETURN_NEVER;
     case ADVISE_FIX_BINARY:
         return f->defect == DEFECT_BINARY || (f->is_return && f->way_back == RETURN_CALLED) ||
                (f->defect == DEFECT_STATE && f->way_back != RETURN_NEVER);

@@ -165,7 +165,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
             journal_trouble observer_make_summary page_create page_destroy page_publish_state ready_get_change ready_get_digest ready_get_state ready_get_text runtime_health
             ready_get_reason ready_get_version ready_has_caveat
             runtime_falls runtime_has_exited runtime_installed runtime_is_installed runtime_traits runtime_name runtime_sees_node runtime_target runtime_version services_find_obstacle
-            chain_compare readiness_read_statement rpc_call runtime_find_volume_binary runtime_has_backup runtime_leads_back runtime_previous web_answer web_get_header web_count_streams zclock_mono zclock_time)
+            chain_compare readiness_read_statement rpc_call runtime_find_volume_binary runtime_get_bar_file runtime_has_backup runtime_leads_back runtime_previous web_answer web_get_header web_count_streams zclock_mono zclock_time)
         target_link_options(test_incidents PRIVATE "-Wl,--wrap=${name}")
         target_link_options(test_alarm_facts PRIVATE "-Wl,--wrap=${name}")
         target_link_options(test_planned PRIVATE "-Wl,--wrap=${name}")

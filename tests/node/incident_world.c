@@ -122,6 +122,7 @@ STAND_IN(uint64_t, chain_compare, struct chain *chain, chain_compared *done, voi
 RUNTIME_ANSWERS(bool, runtime_has_backup, true)
 RUNTIME_ANSWERS(bool, runtime_leads_back, *night.target != '\0')
 RUNTIME_ANSWERS(const char *, runtime_previous, "")
+RUNTIME_ANSWERS(const char *, runtime_get_bar_file, "")
 RUNTIME_ANSWERS(enum runtime_health, runtime_health,
                 night.chain.node.up ? RUNTIME_UP : RUNTIME_DOWN)
 RUNTIME_ANSWERS(const struct runtime_driver *, runtime_traits, runtime_driver(settings))

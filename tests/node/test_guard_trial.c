@@ -246,10 +246,10 @@ static void each_exit_has_its_own_words(void **state)
     (void)state;
     set_path(SETTING_PROCESS_LOG, "/node.log");
     guard_load_failure_cause(agent);
-    exit_with("ERR failure when running app err=\"error in app.toml\"\nError: exit status 1\n");
-    assert_int_equal(last_words_get(agent)->cause, ERROR_SETTING);
+    exit_with("ERR failure when running app err=\"unknown flag: --x\"\nError: exit status 1\n");
+    assert_int_equal(last_words_get(agent)->cause, ERROR_FLAG);
     exit_with("Error: exit status 1\n");
-    assert_int_equal(last_words_get(agent)->cause, ERROR_SETTING);
+    assert_int_equal(last_words_get(agent)->cause, ERROR_FLAG);
     exit_with("no such table\n");
     assert_int_equal(last_words_get(agent)->cause, ERROR_UNKNOWN);
     assert_string_equal(last_words_get(agent)->quote, "no such table");

@@ -22,12 +22,12 @@ static const struct expectation {
     enum error_cause cause;
     enum failure_kind kind;
 } expectations[] = {
-    {"unknown-flag", "unknown flag: --x-retired", ERROR_SETTING, FAILURE_NONE},
-    {"refused-setting", "pruning strategy sometimes", ERROR_SETTING, FAILURE_NONE},
-    {"no-gas-price", "set min gas price", ERROR_SETTING, FAILURE_NONE},
-    {"broken-config", "toml: ", ERROR_SETTING, FAILURE_NONE},
+    {"unknown-flag", "unknown flag: --x-retired", ERROR_FLAG, FAILURE_NONE},
+    {"refused-setting", "pruning strategy sometimes", ERROR_UNKNOWN, FAILURE_NONE},
+    {"no-gas-price", "set min gas price", ERROR_UNKNOWN, FAILURE_NONE},
+    {"broken-config", "toml: ", ERROR_UNKNOWN, FAILURE_NONE},
     {"port-in-use", "26657: bind: address already in use", ERROR_HOST_LACKS, FAILURE_NONE},
-    {"broken-database", "manifest corrupted", ERROR_DATABASE, FAILURE_NONE},
+    {"broken-database", "manifest corrupted", ERROR_UNKNOWN, FAILURE_NONE},
     {"signer-away plain info alone stays", "Ping timeout", ERROR_SIGNER_AWAY, FAILURE_NONE},
     {"signer-away", "can't get pubkey", ERROR_SIGNER_AWAY, FAILURE_NONE},
     {"wrong-hash", "AppHash does not match", ERROR_WRONG_HASH, FAILURE_WRONG_HASH},
@@ -146,6 +146,10 @@ static void the_best_line_explains_an_exit(void **state)
         {"ERR too many open files\npanic: closed\n", "too many open files", ERROR_HOST_LACKS},
         {"ERR too many open files\nINF committed state height=7\npanic: nil map\n",
          "panic: nil map", ERROR_UNKNOWN},
+        {"ERR Error while pruning err=\"version does not exist\"\npanic: nil map\n",
+         "panic: nil map", ERROR_UNKNOWN},
+        {"ERR a peer has sent a wrong Block.Header.AppHash\npanic: nil map\n", "panic: nil map",
+         ERROR_UNKNOWN},
         {"ERR SignerListener: Ping timeout\npanic: nil map\n", "panic: nil map", ERROR_UNKNOWN},
         {"ERR prevoting nil err=\"wrong Block.Header.AppHash\"\nError: no\n", "Error: no",
          ERROR_UNKNOWN},

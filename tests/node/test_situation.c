@@ -511,8 +511,8 @@ static void each_error_has_its_cause(void **state)
         {"failed to load latest version: failed to load store: initial version set to 121, but "
          "found earlier version 1",
          DEFECT_BINARY},
-        {"failed to load latest version: version does not exist", DEFECT_DATA},
-        {"its app hash after block 120 is AAAAAAAA, and the chain's is BBBBBBBB", DEFECT_STATE},
+        {"failed to load latest version: version does not exist", DEFECT_UNKNOWN},
+        {"wrong Block.Header.AppHash.  Expected AAAA, got BBBB", DEFECT_STATE},
         {"simd: error while loading shared libraries: libwasmvm.so", DEFECT_BINARY},
         {"panic: wrong app version 0, upgrade handler is missing for v2 upgrade plan",
          DEFECT_BINARY},

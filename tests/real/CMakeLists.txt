@@ -51,6 +51,7 @@ endforeach()
 foreach(chain IN ITEMS simd gaiad gaiad_tmkms wasmd)
     stagger_script(real_scenario_${chain} real 2700 ${with_few_peers})
 endforeach()
+stagger_script(real_ways_out real 3600 ${with_peers})
 stagger_script(real_urgent real 2400 ${with_peers})
 foreach(story IN ITEMS switch registry container alone) # they need root; the last two docker.io and strace
     stagger_script(real_rehearsal_${story} real 2400 ${with_peers})

@@ -111,7 +111,10 @@ class ScenarioNet(RealNet):
             json.loads(self.run_program("keys", "add", key, "--output", "json"))["address"]
             for key in KEYS
         ]
-        self.accounts.append(self.derive_address("a validator without a key"))
+        self.accounts += [
+            self.derive_address(f"validator {number}, without a key")
+            for number in range(len(KEYS), self.count)
+        ]
         self.settings.chain_id = self.choose_chain_id()
         genesis = json.dumps(self.build_genesis())
         for number in range(self.count):

@@ -50,6 +50,7 @@ SCRIPTS = {
     "real_open_0.46": "tests.real.open --sdk 0.46",
     "real_open_0.50": "tests.real.open --sdk 0.50",
     "real_first_day": "tests.real.first_day",
+    "real_ways_out": "tests.real.ways_out",
     "real_urgent": "tests.real.urgent",
     "real_scenario_simd": "tests.real.scenario simd",
     "real_scenario_gaiad": "tests.real.scenario gaiad",

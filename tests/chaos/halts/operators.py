@@ -26,6 +26,7 @@ PATIENCE_S = 60  # before he follows the same advice again
 STARTING_S = 12  # which he gives an agent to start
 TRIES = 2
 ASK_ABOUT_SKIP = "have skipped"
+DAMAGED = "manifest corrupted"
 Deed = Callable[["Operator", re.Match[str]], Awaitable[None]]
 
 
@@ -127,14 +128,23 @@ class Operator:
     async def repair_hook(self, _: re.Match[str]) -> None:
         self.host.hooks.faults.clear()
 
-    async def load_snapshot(self, _: re.Match[str]) -> None:
-        """MAINTENANCE.md. A snapshot from after the height exists only if the chain continues."""
+    async def load_snapshot(self, match: re.Match[str]) -> None:
+        """MAINTENANCE.md. A snapshot from after the height exists only if the chain continues. He
+        takes a last resort only for damaged data."""
+        if "nothing else helps" in match.string and DAMAGED not in match.string:
+            return
         if not self.scene.cluster.is_continuing():
             self.fail("a snapshot is advised while the chain is halted", "")
             return
         await self.type("stagger pause --force --stop --reason snapshot --wait")
         self.host.unpack_snapshot("kept")
         await self.type("stagger unpause")
+
+    async def repair_data_by_manual(self, match: re.Match[str]) -> None:
+        """Status replaces no data in a halt. Its entry of OPERATOR.md, "The new version fails", has
+        the backup for an error that shows damaged data."""
+        if not self.scene.cluster.is_kira and not self.scene.cluster.is_continuing():
+            await self.restore_backup(match)
 
     async def expect_restore_to_type(self) -> None:
         """He has brought the right binary, and must not be told only that again."""
@@ -202,10 +212,11 @@ DEEDS: dict[str, Deed] = {
     r"`(?:sudo )?(stagger (?!upgrade trust|backup restore)[^`]+)`": Operator.type_quoted,
     r"`(--unsafe-skip-upgrades \d+)`": Operator.add_option,
     r"`ln -sfn [^`]+`": Operator.link_first_version,
-    r"correct that setting": Operator.correct_setting,
+    r"if the error is about a setting": Operator.correct_setting,
     r"`df -h [^`]+`|no room": Operator.make_room,
     r"pre_reinit": Operator.repair_hook,
     r"load a snapshot": Operator.load_snapshot,
+    DAMAGED: Operator.repair_data_by_manual,
     r"restore the backup": Operator.restore_backup,
     r"check its peers": Operator.connect_peers,
     r"(start|no connection to) its remote signer": Operator.start_signer,

@@ -1,0 +1,58 @@
+/* Chooses the ways out for a node that exits or hangs (way_out.h). */
+#include "coord/way_out.h"
+
+#include "coord/vitals_read.h"
+
+constexpr uint64_t LAST_VOTES = 2; /* so many blocks can still come with the node's last votes */
+
+static bool blames_binary(enum error_cause cause)
+{
+    return cause >= ERROR_NO_HANDLER && cause <= ERROR_TOO_EARLY;
+}
+
+static enum way_out_fit fit_data(enum way_out_chain chain)
+{
+    if (chain == WAY_OUT_CHAIN_HALTED)
+        return WAY_OUT_NO;
+    return chain == WAY_OUT_CHAIN_CONTINUES ? WAY_OUT_YES : WAY_OUT_IF;
+}
+
+struct ways_out way_out_choose(const struct way_out_facts *facts)
+{
+    const bool has_changed = facts->version == VITALS_CHANGED || facts->settings == VITALS_CHANGED;
+    const bool is_undone =
+        facts->version == VITALS_CHANGE_UNDONE || facts->settings == VITALS_CHANGE_UNDONE;
+    const bool is_open = facts->cause == ERROR_UNKNOWN && !has_changed && !is_undone;
+    const bool has_wrong_state = facts->cause == ERROR_WRONG_HASH;
+    const bool lacks_binary = blames_binary(facts->cause) && facts->version != VITALS_CHANGE_UNDONE;
+    struct ways_out ways = {};
+    if (facts->version == VITALS_CHANGED || lacks_binary)
+        ways.version = WAY_OUT_YES;
+    else if ((is_open && facts->version == VITALS_CHANGE_UNKNOWN) ||
+             (has_wrong_state && facts->version != VITALS_CHANGE_UNDONE))
+        ways.version = WAY_OUT_IF;
+    if (facts->settings == VITALS_CHANGED)
+        ways.settings = WAY_OUT_YES;
+    else if ((is_open && facts->settings == VITALS_CHANGE_UNKNOWN) ||
+             (facts->cause == ERROR_FLAG && !is_undone))
+        ways.settings = WAY_OUT_IF;
+    if (is_open || has_wrong_state)
+        ways.data = fit_data(facts->chain);
+    const bool needs_repair = has_changed || lacks_binary || has_wrong_state;
+    const bool can_be_over = (is_open || facts->cause == ERROR_KILLED) && !facts->was_restart_tried;
+    ways.is_restart_first = !needs_repair && (is_undone || can_be_over);
+    return ways;
+}
+
+enum way_out_chain way_out_judge_chain(const struct vitals *vitals)
+{
+    const enum verdict_chain course = vitals_judge_chain(vitals);
+    if (course == VERDICT_CHAIN_HALTED || vitals_does_halt_stand(vitals))
+        return WAY_OUT_CHAIN_HALTED;
+    const uint64_t known_before = vitals->outage.height > vitals_get_height(vitals)
+                                      ? vitals->outage.height
+                                      : vitals_get_height(vitals);
+    const bool is_beyond = vitals_find_head(vitals) > known_before + LAST_VOTES;
+    return course == VERDICT_CHAIN_MOVES && is_beyond ? WAY_OUT_CHAIN_CONTINUES
+                                                      : WAY_OUT_CHAIN_UNKNOWN;
+}

@@ -1,0 +1,239 @@
+/* Turns the ways out for a node that exits or hangs (coord/way_out.h) into steps. */
+#include <string.h>
+
+#include "coord/way_out.h"
+#include "node/backup/fingerprint.h"
+#include "node/backup/version_copy.h"
+#include "node/guard/basis.h"
+#include "node/guard/guard.h"
+#include "node/status/status.h"
+#include "node/upgrade/situation.h"
+#include "node/upgrade/versions.h"
+#include "proto/base/shown.h"
+
+/* --- the version --- */
+
+/* Returns the command that installs the version with which the node has last worked, or none. A
+ * binary that was replaced in its folder comes back from the agent's copy. */
+static struct shell_line make_return_command(const struct agent *agent)
+{
+    const struct vitals_basis *worked = &agent->vitals.working.basis;
+    struct cosmovisor tree;
+    char folder[COSMOVISOR_PATH_MAX], binary[COSMOVISOR_PATH_MAX];
+    if (!*worked->version || !basis_is_of_present_era(agent))
+        return (struct shell_line){};
+    const struct shell_line by_name = SHELL_LINE("stagger", "reboot", "--to", worked->version);
+    if (!runtime_is_installed(agent->runtime, worked->version))
+        return advice_is_safe(agent, &by_name) ? by_name : (struct shell_line){};
+    if (!cosmovisor_find(&tree, agent->settings, nullptr) ||
+        !version_copy_find(&tree, worked->version, folder))
+        return (struct shell_line){};
+    text_fit(binary, sizeof binary, "%s/bin/%s", folder, tree.name);
+    return fingerprint_read_version(binary) == worked->installed
+               ? SHELL_LINE("stagger", "reboot", "--to", worked->version, "--file", binary)
+               : (struct shell_line){};
+}
+
+/* Returns whether the agent has a different version on trial or is installing one, and so returns
+ * to the previous one by itself. */
+static bool is_version_judged_by_trial(const struct agent *agent)
+{
+    return life_is_changing(&agent->owner.life) && !guard_is_plain_restart(agent);
+}
+
+/* `has_failed` is false for a version that might only be slow, or was killed once. */
+static void advise_on_changed_version(const struct agent *agent, bool has_failed,
+                                      struct problem *problem)
+{
+    const bool has_changed = vitals_find_version_change(&agent->vitals) == VITALS_CHANGED;
+    const struct shell_line back = has_changed ? make_return_command(agent) : (struct shell_line){};
+    const bool can_return = shell_has_command(&back);
+    if (has_changed)
+        problem_explain(problem, "its binary has changed since it last worked");
+    if (can_return)
+        problem_advise(problem,
+                       advice_withhold_if(!has_failed,
+                                          advice_offer(back,
+                                                       "%sgo back to the version that "
+                                                       "has worked",
+                                                       has_failed ? "" : "if it keeps failing, ")));
+    const char *sentence = "bring a build that fits this host and the node's data";
+    if (can_return)
+        sentence = "or bring a different build";
+    else if (has_changed && basis_is_of_present_era(agent))
+        sentence = "install the version that has worked, or a different build";
+    problem_advise(problem,
+                   advice_withhold_if(can_return || !has_failed,
+                                      advice_offer(versions_advise_build(agent), "%s", sentence)));
+}
+
+static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
+                              const struct way_out_facts *facts, struct problem *problem)
+{
+    const bool has_failed = vitals_is_crashing(&agent->vitals) || facts->cause != ERROR_UNKNOWN ||
+                            vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE;
+    const struct advice earlier = advise_earlier_version(agent);
+    if (fit == WAY_OUT_NO || !agent->runtime)
+        return;
+    if (advice_exists(&earlier) && facts->version != VITALS_CHANGED)
+        problem_advise(problem, earlier);
+    else if (is_version_judged_by_trial(agent))
+        problem_advise(problem, advice_withhold_if(true, advise_undo(agent)));
+    else if (fit == WAY_OUT_YES)
+        advise_on_changed_version(agent, has_failed && facts->cause != ERROR_KILLED, problem);
+    else
+        problem_advise(problem,
+                       advice_mention(versions_advise_build(agent),
+                                      facts->cause == ERROR_WRONG_HASH
+                                          ? "if the other operators run a different build, bring it"
+                                          : "if its binary has changed, bring one that works"));
+}
+
+/* --- the data --- */
+
+/* Adds the steps of "Load a snapshot" in MAINTENANCE.md. A node that misses blocks needs no turn. */
+static void advise_new_data(const struct agent *agent, const char *condition, bool is_chain_unknown,
+                            struct problem *problem)
+{
+    struct shell_line pause = SHELL_LINE("stagger", "pause", "--reason", "snapshot", "--wait");
+    if (runtime_driver(agent->settings)->starts)
+        shell_add_word(&pause, "--stop");
+    if (!advice_is_safe(agent, &pause))
+        shell_add_word(&pause, "--force");
+    const bool can_pause = advice_is_safe(agent, &pause);
+    problem_advise(problem,
+                   advice_mention(can_pause ? pause : (struct shell_line){},
+                                  "%s%sreplace its data by a backup or a snapshot, and keep its "
+                                  "priv_validator_state.json (MAINTENANCE.md); first stop %s",
+                                  condition,
+                                  is_chain_unknown
+                                      ? "only if the chain still makes blocks without this node, "
+                                      : "",
+                                  can_pause ? "it" : "the agent and the node"));
+    if (can_pause)
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "unpause", "--wait"),
+                                               "with the new data in place, start it"));
+}
+
+/* --- the whole --- */
+
+static void advise_on_proven_cause(enum error_cause cause, struct problem *problem)
+{
+    if (cause == ERROR_HOST_LACKS)
+        problem_advise(problem,
+                       advice_say("give it what the error says that it lacks on this host"));
+    else if (cause == ERROR_KILLED)
+        problem_explain(problem, "it might have run out of memory");
+    else if (cause == ERROR_SIGNER_AWAY)
+        problem_advise(problem, advice_say("start its remote signer, or repair that connection"));
+    else if (cause == ERROR_WRONG_STORES)
+        problem_explain(problem, "its binary expects other stores than its data have");
+    else if (cause == ERROR_OLDER_THAN_DATA)
+        problem_explain(problem, "its binary is older than its data");
+    else if (cause == ERROR_TOO_EARLY)
+        problem_explain(problem, "its binary is newer than the chain allows");
+    else if (cause == ERROR_CANNOT_LOAD)
+        problem_explain(problem, "its binary cannot be loaded on this host");
+}
+
+static void advise_on_settings(const struct agent *agent, enum way_out_fit fit,
+                               enum error_cause cause, struct problem *problem)
+{
+    if (fit == WAY_OUT_YES)
+        basis_advise_on_settings(agent, false, problem);
+    const struct working_difference *difference = &agent->guard.basis.difference;
+    if (fit == WAY_OUT_YES && difference->have_arguments_changed)
+        problem_advise(problem, situation_advise_on_arguments(agent));
+    else if (fit == WAY_OUT_IF)
+        problem_advise(
+            problem, situation_advise_on_setting(agent->settings,
+                                                 cause == ERROR_FLAG
+                                                     ? "correct that flag"
+                                                     : "if its settings have changed, undo that"));
+}
+
+/* Returns the step that starts the node once the cause is gone. A driver that repeats the start by
+ * itself can pause for a minute. `reboot` ends that pause once it needs no turn. */
+static struct advice advise_next_start(const struct agent *agent, struct advice restart)
+{
+    const struct shell_line reboot = SHELL_LINE("stagger", "reboot");
+    const bool is_repeated =
+        runtime_driver(agent->settings)->is_parent && !agent->vitals.run.answers &&
+        agent->vitals.process.state != VITALS_PROCESS_UP && !is_version_judged_by_trial(agent) &&
+        !guard_suspects_spare(agent) && vitals_is_node_silent(&agent->vitals);
+    return is_repeated && advice_is_safe(agent, &reboot) ? advice_offer(reboot, "start it at once")
+                                                         : restart;
+}
+
+/* The diagnosis of an upgrade has its own steps for the version and the data. */
+static struct ways_out choose_ways(const struct agent *agent, const struct way_out_facts *facts)
+{
+    struct ways_out ways = way_out_choose(facts);
+    const bool is_upgrading = agent_node_or_chain_is_upgrading(agent) || *agent->node.missed ||
+                              facts->cause == ERROR_NO_HANDLER;
+    if (is_upgrading)
+        return (struct ways_out){.is_restart_first = true};
+    if (is_version_judged_by_trial(agent)) /* its rollback brings the data back */
+        ways.data = WAY_OUT_NO;
+    return ways;
+}
+
+void advise_ways_out(const struct agent *agent, enum error_cause cause, struct advice restart,
+                     struct problem *problem)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const struct way_out_facts facts = {.cause = cause,
+                                        .version = vitals_find_version_change(vitals),
+                                        .settings = vitals_find_settings_change(vitals),
+                                        .was_restart_tried = vitals_was_restart_tried(vitals),
+                                        .chain = way_out_judge_chain(vitals)};
+    const struct ways_out ways = choose_ways(agent, &facts);
+    const bool is_undone =
+        facts.version == VITALS_CHANGE_UNDONE || facts.settings == VITALS_CHANGE_UNDONE;
+    const bool is_unchanged =
+        facts.version == VITALS_UNCHANGED && facts.settings == VITALS_UNCHANGED;
+    const bool is_restart_useless =
+        cause == ERROR_UNKNOWN && is_unchanged && !ways.is_restart_first;
+    if (!is_undone)
+        advise_on_proven_cause(cause, problem);
+    if (is_undone && ways.is_restart_first)
+        problem_explain(problem, "the change that it has failed with is undone");
+    else if (is_restart_useless)
+        problem_explain(problem, "it has worked with this binary and these settings, and a restart "
+                                 "has not helped");
+    /* The rollback of a trial takes the place of the restart, and comes before all else. */
+    if (ways.is_restart_first || is_version_judged_by_trial(agent))
+        problem_advise(problem, is_undone ? advise_next_start(agent, restart) : restart);
+    advise_on_version(agent, ways.version, &facts, problem);
+    advise_on_settings(agent, ways.settings, cause, problem);
+    const bool is_started_with_agent =
+        ways.settings == WAY_OUT_YES && agent->guard.basis.difference.have_arguments_changed &&
+        runtime_driver(agent->settings)->is_parent && vitals_has_run_ended(vitals);
+    const bool needs_start =
+        (ways.settings == WAY_OUT_YES || ways.version != WAY_OUT_YES) && !is_started_with_agent;
+    const bool stays_down = vitals->process.state == VITALS_PROCESS_DOWN ||
+                            vitals->process.state == VITALS_PROCESS_UNKNOWN;
+    if (!ways.is_restart_first && !is_version_judged_by_trial(agent) && needs_start &&
+        cause != ERROR_WRONG_HASH && (!is_restart_useless || stays_down))
+        problem_advise(problem, advice_add_condition(problem->step_count > 0 ? "then " : "",
+                                                     ways.settings == WAY_OUT_YES
+                                                         ? advise_next_start(agent, restart)
+                                                         : restart));
+    if (ways.settings != WAY_OUT_YES && ways.version != WAY_OUT_YES)
+        problem_advise(problem, remedy_advise_log(agent->settings));
+    if (ways.data != WAY_OUT_NO) {
+        const char *condition = "if nothing else helps, ";
+        if (cause == ERROR_WRONG_HASH)
+            condition = "no restart corrects its state, so ";
+        else if (is_restart_useless)
+            condition = "unless its log shows a different cause, ";
+        advise_new_data(agent, condition, ways.data == WAY_OUT_IF, problem);
+    } else if (facts.chain == WAY_OUT_CHAIN_HALTED && !ways.is_restart_first &&
+               (is_restart_useless || cause == ERROR_WRONG_HASH)) {
+        problem_advise(problem, advice_say("keep its data, since the chain has halted and might "
+                                           "need their votes; ask the other operators whether they "
+                                           "have the same failure"));
+    }
+    if (problem_get_remedy(problem).count == 0)
+        problem_advise(problem, remedy_advise_log(agent->settings));
+}

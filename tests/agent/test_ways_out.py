@@ -1,0 +1,196 @@
+"""Tests that the advice for a node which does not work follows from what has changed, and leads out
+(coord/VITALS.md). They need the virtual clock."""
+
+import json
+import os
+import signal
+import stat
+import time
+import unittest
+from pathlib import Path
+from typing import Any
+
+from tests.runbook.world import World
+
+SECRET = "hunter2-of-the-database"
+SIGNER = """priv_validator_key_file = "config/priv_validator_key.json"
+priv_validator_laddr = ""
+note = "node"
+"""
+INDEX = f'\n[tx_index]\npsql-conn = "{SECRET}"\n'
+APP = 'halt-height = 0\npruning = "default"\n'
+# The node refuses what has the word "wrong", with an error that no table has.
+NODE = """#!/bin/sh
+[ "$1" = start ] || exec {real} "$@"
+if grep -qs wrong {home}/config/*.toml {home}/data/damage || echo "$*" | grep -q wrong; then
+    echo "Error: the moon is out of phase" >&2; exit 1
+fi
+exec {real} "$@"
+"""
+FAILED = 4
+
+
+def list_commands(concern: dict[str, Any]) -> list[str]:
+    return [step["command"] for step in concern["steps"] if "command" in step]
+
+
+class Host(unittest.TestCase):
+    def setUp(self) -> None:
+        self.world = self.enterContext(World("cosmos"))
+        self.net = self.world.devnet()
+        self.home = self.net.home_of(0)
+        settings = self.world.in_its_hands(0, limits__retry="2s")
+        self.binary = self.world.program_of(0)
+        real = self.binary.rename(self.net.home / "real")
+        self.binary.write_text(NODE.format(real=real, home=self.home))
+        self.binary.chmod(0o755)
+        (self.home / "data").mkdir(exist_ok=True)
+        self.config, self.app = self.home / "config/config.toml", self.home / "config/app.toml"
+        self.working = SIGNER + self.config.read_text() + INDEX
+        self.config.write_text(self.working)
+        self.app.write_text(APP)
+        self.agent = self.world.ready(0, settings)
+        self.kept = self.agent.dir / "working-settings"
+        self.world.until((self.kept / "run.json").exists, "the agent has seen the node work")
+
+    def edit(self, file: Path, old: str, new: str) -> None:
+        self.assertIn(old, file.read_text())
+        file.write_text(file.read_text().replace(old, new))
+
+    def crash(self) -> None:
+        self.world.signal(0, signal.SIGKILL)
+
+    def await_concern(self, says: str, code: str = "node-down") -> dict[str, Any]:
+        def find() -> dict[str, Any] | None:
+            concerns = self.world.status()["concerns"]
+            return next(
+                (one for one in concerns if one["code"] == code and says in json.dumps(one)), None
+            )
+
+        found: dict[str, Any] = self.agent.asked(find, f"status shows {says}")
+        return found
+
+    def type(self, command: str, status: int = 0) -> None:
+        done = self.world.run(0, command)
+        self.assertEqual(done.returncode, status, f"{command}: {done.stdout}{done.stderr}")
+
+    def await_signing(self) -> None:
+        since = self.world.head()
+        self.agent.asked(lambda: self.world.signs(since), "the validator signs")
+
+
+class Settings(Host):
+    def test_both_files_return_and_the_edited_ones_stay(self) -> None:
+        self.edit(self.config, '"node"', '"wrong"')
+        self.edit(self.app, '"default"', '"wrong"')
+        self.crash()
+        concern = self.await_concern("put-back/config.toml")
+        self.assertNotIn("snapshot", concern["text"])
+        self.type(list_commands(concern)[0], status=1)
+        self.type(concern["remedy"])
+        self.assertEqual((self.config.read_text(), self.app.read_text()), (self.working, APP))
+        self.assertIn("wrong", Path(f"{self.config}.~1~").read_text())
+        self.await_signing()
+
+    def test_the_copy_is_private(self) -> None:
+        self.edit(self.config, SECRET, f"wrong-{SECRET}")
+        self.crash()
+        self.await_concern("put-back/config.toml")
+        for path in (self.kept, *self.kept.rglob("*")):
+            self.assertEqual(stat.S_IMODE(path.stat().st_mode) & 0o077, 0, path)
+        report = self.net.home / "report"
+        self.world.run(0, f"stagger check --report {report}")
+        shown = [self.world.run(0, f"stagger {words}").stdout for words in ("status", "history")]
+        for text in (*shown, json.dumps(self.world.status()), report.read_text(errors="replace")):
+            self.assertNotIn(SECRET, text)
+
+    def test_a_signers_line_is_named_and_stays(self) -> None:
+        self.edit(self.config, '"node"', '"wrong"')
+        self.crash()
+        remedy = self.await_concern("put-back/config.toml")["remedy"]
+        self.edit(self.config, 'laddr = ""', 'laddr = "tcp://127.0.0.1:1"')
+        self.edit(self.config, 'priv_validator_key_file = "config/priv_validator_key.json"', "")
+        self.edit(self.config, "size = 5000", "size = 7")
+        self.await_concern("priv_validator_laddr and priv_validator_key_file and mempool.size")
+        self.type(remedy)
+        text = self.config.read_text()
+        self.assertNotRegex(text, "wrong|priv_validator_key_file")
+        self.assertIn('laddr = "tcp://127.0.0.1:1"', text)
+        self.assertIn("size = 7", text)
+
+    def test_a_signers_line_that_stands_twice_is_left_to_the_operator(self) -> None:
+        self.edit(self.config, "note =", 'priv_validator_laddr = "tcp://wrong:1"\nnote =')
+        self.crash()
+        self.assertNotIn("install", self.await_concern("priv_validator_laddr")["text"])
+
+    def test_an_edit_outlasts_a_restart_of_the_agent(self) -> None:
+        self.edit(self.app, '"default"', '"wrong"')
+        self.agent.stop()
+        self.world.ready(0).asked(lambda: self.world.signs(self.world.head() - 5), "it signs")
+        time.sleep(10)  # in which the new agent sees the old run work
+        self.crash()
+        self.type(self.await_concern("put-back/app.toml")["remedy"])
+        self.await_signing()
+
+    def test_an_edit_that_works_is_kept(self) -> None:
+        self.edit(self.app, '"default"', '"nothing"')
+        self.crash()
+        self.world.until(lambda: "nothing" in (self.kept / "config/app.toml").read_text(), "kept")
+
+    def test_a_waiting_restart_ends_once_the_start_keeps_failing(self) -> None:
+        self.edit(self.app, '"default"', '"wrong"')
+        self.crash()
+        self.await_concern("stagger reboot")  # which needs no turn then
+        status, *said = self.agent.command("reboot", "--wait")
+        self.assertEqual(status, FAILED, said)
+        self.type(self.await_concern("put-back/app.toml")["remedy"])
+        self.await_signing()
+
+    def test_the_arguments_return(self) -> None:
+        working = self.agent.conf.read_text()
+        self.world.change(process__args=f"start --home {self.home} --wrong={SECRET}")
+        self.crash()
+        concern = self.await_concern("its arguments")
+        self.assertNotIn(SECRET, json.dumps(concern))
+        self.type(concern["remedy"])
+        self.assertEqual(self.agent.conf.read_text(), working)
+        self.await_concern("restart the agent, which")
+
+
+class VersionAndData(Host):
+    def test_a_replaced_binary_returns(self) -> None:
+        self.world.until(
+            (self.home / "cosmovisor/.stagger-backups/running/.stagger").exists, "it has a copy"
+        )
+        other = self.binary.with_name("new")
+        other.write_text(self.binary.read_text().replace("if grep", "if true || grep"))
+        other.chmod(0o755)
+        other.rename(self.binary)
+        self.edit(self.app, '"default"', '"nothing"')
+        self.crash()
+        concern = self.await_concern('"remedy": "stagger reboot --to genesis --file /')
+        self.assertIn("put-back/app.toml", " ".join(list_commands(concern)))
+        self.assertNotIn("snapshot", concern["text"])
+        self.type(concern["remedy"])
+        self.await_signing()
+
+    def test_without_a_change_the_data_are_replaced_but_not_in_a_halt(self) -> None:
+        (self.home / "data/damage").write_text("wrong")
+        self.crash()
+        concern = self.await_concern("a restart has not helped")
+        self.assertIn("--reason snapshot", " ".join(list_commands(concern)))
+        self.assertNotRegex(concern["text"], "--to|put-back")
+        self.net.node("stop", 3)
+        self.assertNotRegex(self.await_concern("keep its data")["text"], "snapshot|backup")
+
+    def test_a_frozen_node_keeps_its_restart_when_the_agent_restarts(self) -> None:
+        frozen = self.net.pid(0)
+        self.addCleanup(lambda: self.net.pid(0) == frozen and os.kill(frozen, signal.SIGKILL))
+        self.world.signal(0, signal.SIGSTOP)
+        self.await_concern('"remedy": "stagger reboot"', "node-hangs")
+        self.agent.stop()
+        self.agent.start()
+        self.agent.asked(
+            lambda: (self.world.status()["concerns"] or [{}])[0].get("remedy") == "stagger reboot",
+            "the new agent advises the restart too",
+        )
