@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "coord/stop.h"
 #include "node/guard/key_internal.h"
 #include "node/home/places.h"
 #include "node/home/signer_check.h"
@@ -55,6 +56,19 @@ static bool check_means(const struct agent *agent, struct fault *cause, struct f
     return false;
 }
 
+/* Checks that the node would catch up before its look. With a third of the power CometBFT skips
+ * that, so the look ends at the node's own last signature, whatever a spare has signed since. */
+static bool check_catching_up(const struct agent *agent, struct fault *cause)
+{
+    if (!agent_is_ready(agent) || agent_is_follower(agent) || !agent_in_set(agent))
+        return true;
+    const struct view *view = agent_view(agent);
+    const struct stop_powers powers = {.own = view_validator(view, agent->core.self)->power,
+                                       .total = view_pulse(view, view_head(view))->members_weight};
+    return !stop_weigh_powers(powers).has[STOP_ALWAYS_NEEDED] ||
+           fault_set(cause, "it has a third of the voting power, and so votes without catching up");
+}
+
 bool guard_will_node_check_key(const struct agent *agent)
 {
     struct fault cause, remedy;
@@ -85,7 +99,7 @@ bool guard_would_start_unchecked(const struct agent *agent, struct fault *why)
     bool never_could =
         runtime_driver(agent->settings)->runs_commands && !key_can_judge_check(agent);
     if (!key_is_check_due(agent) || is_watched || never_could || guard_awaits_key_release(agent) ||
-        (check_means(agent, &cause, &remedy) && !*cause.text))
+        (check_means(agent, &cause, &remedy) && !*cause.text && check_catching_up(agent, &cause)))
         return false;
     (void)fault_set(why, "the node cannot look for a spare before it signs, since %.250s",
                     cause.text);

@@ -225,6 +225,7 @@ def test_a_chain_that_waits_gets_its_validator_back(image, kind):
             PATIENCE_S,
             1,
         )
+        host.await_status(lambda status: status["runtime"]["start_unchecked"], "its look is blind")
         began = time.monotonic()
         host.shell("stagger unpause")
         host.await_blocks(1)
