@@ -95,6 +95,22 @@ static struct spread_tally count_and_save_reports(struct agent *agent)
     return tally;
 }
 
+/* Counts the reports that were last saved. Without blocks, it is not known who has left since. */
+static struct spread_tally count_saved_reports(const struct upgrade *upgrade)
+{
+    struct spread_tally tally = {.plan = rolling_compute_fingerprint(&upgrade->rolling)};
+    json_t *reports = get_reports(upgrade);
+    const char *key;
+    const json_t *saved;
+    json_object_foreach(reports, key, saved)
+    {
+        const struct spread_report report = {
+            .plan = tally.plan, .result = (enum spread_result)in_number(saved, "result")};
+        (void)spread_count(&tally, &report);
+    }
+    return tally;
+}
+
 /* --- the hold --- */
 
 static bool is_request_waiting(const struct requests *requests, uint64_t plan)
@@ -129,19 +145,20 @@ static void announce_change(struct agent *agent, enum spread_answer answer)
     agent_changed(agent);
 }
 
-/* Without blocks it is not known who has left, so the previous answer stands. */
+/* A new agent decides before it has blocks, since a node that is down would need no permit. */
 void rolling_hold_poll(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
-    if (!agent_is_ready(agent) || !agent->runtime || agent->turn.stepping ||
-        !agent->upgrade->standing.is_known)
+    if (!agent->turn.started || !agent->runtime || agent->turn.stepping)
         return;
     const uint64_t plan = rolling_compute_fingerprint(rolling);
     const bool is_ahead = rolling_is_pending(agent) ||
                           (*rolling->name && is_request_waiting(&agent->owner.requests, plan));
     enum spread_answer answer = SPREAD_TOO_FEW_FAILED;
     if (is_ahead && !settings_bool(agent->settings, SETTING_GOSSIP_OFF)) {
-        const struct spread_tally tally = count_and_save_reports(agent);
+        const struct spread_tally tally = agent_is_ready(agent)
+                                              ? count_and_save_reports(agent)
+                                              : count_saved_reports(agent->upgrade);
         const struct spread_turn turn = describe_turn(agent, plan);
         answer = spread_decide(&tally, &turn);
     }
@@ -149,7 +166,7 @@ void rolling_hold_poll(struct agent *agent)
     rolling->is_held = answer == SPREAD_HOLDS;
     if (rolling->is_held != was_held)
         announce_change(agent, answer);
-    if (rolling->is_held)
+    if (rolling->is_held && agent->upgrade->standing.is_known)
         plan_requests_put_off(agent);
 }
 
