@@ -45,7 +45,7 @@ CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", 
                              "\tvar dataRegistry = map[string]*types.DataRegistryEntry{}\n"),
            "sekaid-patch": ("sekaid", "github.com/KiraCore/sekai", "types/constants.go", "SekaiVersion", 'SekaiVersion = "v0.4.13.1"\n')}
 # Programs of our own around the packages of a module: {name: (the module, the folder in it)}
-OWN = {"simd-faulty": ("simd-0.50", "faulty"), "simd-next": ("simd-0.50", "next")}
+OWN = {"simd-faulty": ("simd-0.50", "faulty"), "signer": ("simd-0.50", "signer"), "simd-next": ("simd-0.50", "next")}
 # A module's program with peers/variant.go and the files of its folder `variant`, which can replace the program's own: {name: the module}
 VARIANTS = {f"{module}-variant": module for module in ("simd-0.50", "gaiad", "wasmd")}
 CRATES = {"tmkms": ("0.15.0", "softsign")}  # {name: (version, features)}; the crate's own Cargo.lock pins the rest
