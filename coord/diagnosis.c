@@ -149,6 +149,11 @@ static enum diagnosis_advice advise_while_waiting(const struct diagnosis_facts *
         [VOTES_LACK_OTHERS] = ADVISE_CHECK_PEERS_AND_CALL,
         [VOTES_LACK_OWN] = ADVISE_FIND_OWN_VOTE,
         [VOTES_LACK_OWN_IDLE] = ADVISE_SEND_TRANSACTION};
+    bool is_early = level == DIAGNOSIS_INFO && facts->activity == ACTIVITY_READY;
+    bool sees_no_others =
+        row == SITUATION_TOO_FEW ? facts->votes == VOTES_LACK_OTHERS : facts->is_first;
+    if (is_early && sees_no_others)
+        return ADVISE_AWAIT_OTHERS;
     if (row == SITUATION_TOO_FEW)
         return by_votes[facts->votes];
     bool is_stalled = facts->activity == ACTIVITY_READY && level == DIAGNOSIS_CRITICAL;

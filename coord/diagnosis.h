@@ -73,6 +73,7 @@ enum diagnosis_advice {
     ADVISE_CALL_OUTSIDERS,
     ADVISE_COMPARE,
     /* These bring the missing votes. */
+    ADVISE_AWAIT_OTHERS, /* it is too early to look for a fault */
     ADVISE_CALL,
     ADVISE_CHECK_PEERS_AND_CALL,
     ADVISE_FIND_OWN_VOTE,
@@ -186,6 +187,7 @@ struct diagnosis_facts {
     enum halt_way_back way_back;
     enum halt_absence absence;
     bool is_frozen;  /* its node runs and takes no block, and its peers are not the cause */
+    bool is_first;   /* its node answers at the height, and no other validator is seen to be back */
     bool risks_jail; /* the chain might continue unseen, and the validator would soon be jailed */
     /* These say how long something has lasted. */
     int64_t halted_ms, mute_ms;

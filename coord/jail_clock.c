@@ -31,6 +31,20 @@ static void take_evidence(struct jail_clock *clock, const struct jail_facts *fac
     }
 }
 
+static void take_rule(struct jail_clock *clock, const struct jail_facts *facts)
+{
+    int64_t allowed_ms = clock->allowed_ms;
+    if (facts->limit_ms == 0)
+        return;
+    if (allowed_ms == 0)
+        allowed_ms = facts->left_ms;
+    else if (clock->limit > 0 && facts->limit > 0)
+        allowed_ms += (facts->limit - clock->limit) * facts->pace_ms;
+    clock->allowed_ms = allowed_ms > 0 ? allowed_ms : 1;
+    if (facts->limit > 0)
+        clock->limit = facts->limit;
+}
+
 static void count_time(struct jail_clock *clock, const struct jail_facts *facts)
 {
     if (facts->does_chain_stand) {
@@ -57,8 +71,7 @@ static void count_time(struct jail_clock *clock, const struct jail_facts *facts)
 enum jail_answer jail_clock_advance(struct jail_clock *clock, const struct jail_facts *facts)
 {
     take_evidence(clock, facts);
-    if (clock->allowed_ms == 0 && facts->limit_ms > 0)
-        clock->allowed_ms = facts->left_ms > 0 ? facts->left_ms : 1;
+    take_rule(clock, facts);
     count_time(clock, facts);
     if (!clock->is_running || facts->limit_ms == 0 || clock->used_ms < SILENT_MS ||
         clock->used_ms < SILENT_BLOCKS * facts->pace_ms)

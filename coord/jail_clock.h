@@ -7,6 +7,7 @@
  *      Planned work within its time is paged when a quarter of what the chain forgives is left.
  *   J3 a time of doubt counts as what follows it. That is the time in which no agent has run, and
  *      a short lapse of the proof of a halt.
+ *   J4 if the chain changes its rule, the time to jail changes by the difference.
  *
  * Example: the chain forgives 50 blocks of 2 s. The validator last signs at 12:00:00, and strangers
  * prove a halt from 12:00:10 to 12:05:00. The page is out by 12:05:40. */
@@ -24,6 +25,7 @@ struct jail_facts {
     int64_t pace_ms;   /* the usual time between two blocks */
     int64_t limit_ms;  /* the chain forgives so long; 0: there is no limit, or none is known */
     int64_t left_ms;   /* of that, after the blocks that were missed earlier */
+    int64_t limit;     /* the same limit in blocks; 0: it is not known now */
     enum jail_membership membership;
     bool does_chain_stand; /* it is known to make no blocks */
     bool is_work_on_time;  /* planned work explains the silence */
@@ -36,7 +38,8 @@ struct jail_clock {
     bool is_running;    /* otherwise it stands, or is in doubt (J3) */
     int64_t signed_ms;  /* the latest signature, or the latest moment out of the set; 0: none */
     int64_t allowed_ms; /* the time to jail then; 0: it is not known */
-    int64_t used_ms;    /* of that, */
+    int64_t limit;      /* in blocks, by which that was counted; 0: it is not known */
+    int64_t used_ms;    /* of that time, */
     int64_t counted_ms; /* until this time */
     int64_t doubted_ms; /* since when it has been in doubt; 0: it is not */
 };

@@ -87,6 +87,12 @@ bool vitals_is_node_down(const struct vitals *vitals);
 bool vitals_is_starting(const struct vitals *vitals);
 /* Returns how long ago the run began, or VITALS_NEVER if that was before the agent's start. */
 int64_t vitals_measure_start_ms(const struct vitals *vitals);
+/* Returns how long the run has had to show that it works: since it has begun to answer in the present
+ * outage, or else since its start. A slow start thus takes nothing from that time. */
+int64_t vitals_measure_chance_ms(const struct vitals *vitals);
+/* Returns whether the run has not answered yet, and was started less than `usual_ms` ago. A restart
+ * would only begin that work again. */
+bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms);
 /* Returns how long the run has lasted, as far as this agent has seen it. */
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals);
 /* Returns how long the node has not answered although it should run, or 0. A node that answers

@@ -119,6 +119,18 @@ int64_t vitals_measure_start_ms(const struct vitals *vitals)
     return vitals_measure_age_ms(vitals, vitals->run.began_ms);
 }
 
+int64_t vitals_measure_chance_ms(const struct vitals *vitals)
+{
+    const struct vitals_run *run = &vitals->run;
+    return vitals_measure_age_ms(vitals,
+                                 run->answers && run->back_ms != 0 ? run->back_ms : run->began_ms);
+}
+
+bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms)
+{
+    return vitals->run.stage == VITALS_OPENING && vitals_measure_start_ms(vitals) < usual_ms;
+}
+
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals)
 {
     return vitals->now_ms - (vitals->run.began_ms != 0 ? vitals->run.began_ms : vitals->opened_ms);

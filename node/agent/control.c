@@ -46,6 +46,17 @@ static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
                                         agent_has_unread_blocks(agent));
 }
 
+/* Returns whether the chain's rule for jail, as last read, refuses the time of this request. */
+static bool does_jail_refuse(const struct agent *agent, const struct agent_request *request)
+{
+    int64_t expected_ms = request->expected_ms != EXPECTED_UNSAID
+                              ? request->expected_ms
+                              : settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    return (request->question == ASK_REBOOT || request->question == ASK_PAUSE) &&
+           settings_watches_only(agent->settings) &&
+           expected_ms > agent_tolerated_downtime_ms(agent) / 2;
+}
+
 /* Returns whether the binary of KIRA's next upgrade is in this state. */
 static bool is_next_binary(const struct agent *agent, enum ready_state state)
 {
@@ -80,8 +91,10 @@ static void await_latest_facts(void *owner)
     struct agent *agent = owner;
     int64_t since_ms = agent->desk->urgent.since_ms;
     bool is_upgrade = agent->desk->urgent.request.question == ASK_UPGRADE;
-    bool is_outdated =
-        is_upgrade ? refresh_upgrade(agent, since_ms) : are_blocks_outdated(agent, since_ms);
+    bool awaits_rule =
+        agent->queries.self_ticket != 0 && does_jail_refuse(agent, &agent->desk->urgent.request);
+    bool is_outdated = is_upgrade ? refresh_upgrade(agent, since_ms)
+                                  : awaits_rule || are_blocks_outdated(agent, since_ms);
     int64_t limit_ms = is_upgrade ? UPGRADE_WAIT_MS : BLOCKS_WAIT_MS;
     if (look_is_awaited(&agent->look) ||
         (is_outdated && stall_measure_awake_ms(since_ms) < limit_ms))
@@ -115,15 +128,19 @@ static json_t *take_upgrade_order(struct agent *agent, struct control_client *cl
 }
 
 /* Passes commands on in their order. One that skips its turn is refused if the chain needs the
- * node, and an idle agent's view can be seconds old, so the latest blocks are read for it first. */
+ * node, and an idle agent's view can be seconds old, so the latest blocks are read for it first.
+ * The rule for jail can be a minute old, so it is read again before it refuses a request. */
 static void take_command(struct agent *agent, struct control_client *client,
                          const struct agent_request *request)
 {
     carry_out_urgent_request(agent);
-    if (!agent_request_skips_turn(request) || !can_read_own_node(agent)) {
+    bool needs_rule = can_read_own_node(agent) && does_jail_refuse(agent, request);
+    if (!needs_rule && (!agent_request_skips_turn(request) || !can_read_own_node(agent))) {
         agent_operator(agent, client, request);
         return;
     }
+    if (needs_rule)
+        agent_ask_self(agent);
     keep_until_facts_are_read(agent, client, request);
     feed_look(agent->feed);
 }
@@ -291,7 +308,8 @@ bool agent_control_start(struct agent *agent, struct fault *fault)
                                           .owner = agent,
                                           .request = on_request,
                                           .answered = on_answered,
-                                          .gone = on_gone};
+                                          .gone = on_gone,
+                                          .kept = agent->config.socket};
     if (!control_path(agent->settings, path, fault))
         return false;
     agent->desk = calloc(1, sizeof *agent->desk);

@@ -416,8 +416,8 @@ json_t *agent_status(const struct agent *agent)
     json_t *object = json_pack(
         "{s:b, s:o, s:s, s:o, s:o, s:o, s:o?, s:o?}", "ok", 1, "time", agent_time_json(agent_now()),
         "stage", stages[agent->follow.stage], "waiting_for", json_some(agent->log.waiting_for),
-        "chain_id", json_some(self->chain_id), "moniker", json_some(self->moniker), "address",
-        self->known && !self->is_follower ? json_hex(self->validator, ADDRESS_SIZE) : NULL,
+        "chain_id", json_some(status_get_chain_id(agent)), "moniker", json_some(self->moniker),
+        "address", self->known && !self->is_follower ? json_hex(self->validator, ADDRESS_SIZE) : NULL,
         "account", account_json(agent));
     json_set(object, "progresses", json_boolean(agent->log.progresses));
     json_set(object, "validator", self->known ? json_boolean(!self->is_follower) : json_null());

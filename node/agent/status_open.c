@@ -36,45 +36,27 @@ json_t *agent_boundary_json(const struct agent *agent)
 
 /* --- the live page, and the metrics --- */
 
-/* Returns agent_misses_left(), less the blocks that the validator has missed since the chain was
- * asked. That can be a minute ago, and the page shows those blocks next to the number. */
-static int64_t count_misses_left_now(const struct agent *agent)
-{
-    const struct view *view = agent_view(agent);
-    const struct feed_validator known = status_get_validator(agent, agent->core.self);
-    int64_t left = agent_misses_left(agent), counted = agent_facts(agent)->self_at.height;
-    if (left == INT64_MAX || counted <= 0)
-        return left;
-    struct height h = view_head(view);
-    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h); i++, h.n--) {
-        if (left <= 0 || h.n < (uint64_t)counted) /* that is the height after the chain's answer */
-            break;
-        left -= turns_sign(view, agent->core.self, h) == '0' && !feed_has_voted_nil(&known, h);
-    }
-    return left;
-}
-
 json_t *agent_open_draw_page_json(const struct agent *agent)
 {
     struct boundary latest;
     if (!agent->follow.boundaries || !agent_is_ready(agent))
         return NULL;
     const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
-    int64_t left = count_misses_left_now(agent);
+    int64_t left = status_count_missable_blocks(agent);
     json_t *page = boundaries_latest(agent->follow.boundaries, &latest)
                        ? turns_open_page(&latest, agent_view(agent))
                        : json_pack("{s:{}}", "open");
     json_object_update_new(json_object_get(page, "open"),
                            json_pack("{s:b, s:o*, s:o*}", "permit", !permit.why.code, "place",
                                      permit.place ? json_integer(permit.place) : NULL, "left",
-                                     left >= 0 && left < INT64_MAX ? json_integer(left) : NULL));
+                                     left >= 0 ? json_integer(left) : NULL));
     return page;
 }
 
 void agent_open_draw_write_metrics(const struct agent *agent, struct metrics *metrics)
 {
     const struct agent_permit permit = permit_decide(agent, permit_get_requested_ms(agent));
-    int64_t left = agent_misses_left(agent);
+    int64_t left = status_count_missable_blocks(agent);
     struct boundary latest;
     if (!agent->follow.boundaries)
         return;
@@ -82,7 +64,7 @@ void agent_open_draw_write_metrics(const struct agent *agent, struct metrics *me
                         permit.place);
     metrics_write_gauge(metrics, "stagger_turn_permit", "1: this node can stop for a turn now.",
                         !permit.why.code);
-    if (left >= 0 && left < INT64_MAX)
+    if (left >= 0)
         metrics_write_gauge(metrics, "stagger_missable_blocks",
                             "Blocks that it can still miss before the chain jails it.", left);
     if (!boundaries_latest(agent->follow.boundaries, &latest))

@@ -92,10 +92,11 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
     json_t *object = concerns_json(agent, all);
     add_upgrade(agent, all, object);
     free(all);
-    json_object_update_new(
-        object, json_pack("{s:o, s:o, s:s, s:s}", "time", agent_time_json(agent_now()), "moniker",
-                          json_text(agent->self.moniker), "chain_id", agent->self.chain_id, "signs",
-                          agent->page ? agent->page->signs : ""));
+    json_object_update_new(object,
+                           json_pack("{s:o, s:o, s:o, s:s}", "time", agent_time_json(agent_now()),
+                                     "moniker", json_text(agent->self.moniker), "chain_id",
+                                     json_text(status_get_chain_id(agent)), "signs",
+                                     agent->page ? agent->page->signs : ""));
     add_running_version(agent, object);
     json_t *trial = agent_trial_json(agent);
     if (json_is_object(trial))

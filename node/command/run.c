@@ -13,6 +13,7 @@
 #include "node/command/no_agent.h"
 #include "node/command/run.h"
 #include "node/command/check.h"
+#include "node/control/control.h"
 #include "node/base/json_value.h"
 #include "node/base/lean.h"
 #include "node/base/stderr.h"
@@ -44,6 +45,7 @@ struct run {
     zloop_t *loop;
     struct signals *signals;
     struct agent *agent;
+    struct control_socket socket;
     bool is_log_due; /* a timer is set for lines that standard error has not taken */
     bool anew;       /* it is to begin once more */
 };
@@ -194,6 +196,7 @@ static bool open_all(struct run *run, struct fault *fault)
                                   .notify = on_notify,
                                   .say = on_say,
                                   .anew = on_anew,
+                                  .socket = &run->socket,
                                   .list_old_units = handover_list_for_agent,
                                   .owner = run};
     zsys_handler_set(NULL); /* signals are ours */
@@ -263,6 +266,7 @@ static enum command_status serve(struct run *run, struct fault *fault)
         anew = run->way->goes_on ? run->way->goes_on(run->call->wishes) : run->anew;
         close_all(run);
     } while (good && anew);
+    control_close_socket(&run->socket);
     (void)log_writer_flush(true);
     if (!good)
         return COMMAND_USAGE;

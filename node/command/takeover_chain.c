@@ -6,6 +6,7 @@
 #include "node/command/takeover.h"
 #include "node/home/places.h"
 #include "node/home/signing_state.h"
+#include "node/rpc/spare.h"
 #include "proto/base/encoding.h"
 
 #define OWN_NODE 0
@@ -39,6 +40,8 @@ struct vote_search {
     int64_t above;
     const char *chain_id; /* "": any */
     const uint8_t *address;
+    /* A node's commit of its latest block can have votes that came too late for the chain. */
+    bool needs_final;
 };
 
 /* Finds the latest vote of an address. Returns false if there is none, or the node does not
@@ -53,13 +56,14 @@ static bool find_vote(const struct takeover *takeover, const struct vote_search 
     for (uint32_t asked = 0; asked < search->commits && !is_found; asked++) {
         json_t *result = call_node(takeover, search->endpoint, "commit", height);
         bool is_read = result && reply_commit(result, &reply, &unused);
+        bool is_skipped = search->needs_final && rpc_is_commit_provisional(result);
         json_decref(result);
         if (!is_read)
             return false;
         const struct commit *commit = &reply.commit;
         bool counts = commit->height > search->above &&
                       (!*search->chain_id || strcmp(search->chain_id, reply.header.chain_id) == 0);
-        for (uint32_t i = 0; counts && !is_found && i < commit->count; i++) {
+        for (uint32_t i = 0; counts && !is_skipped && !is_found && i < commit->count; i++) {
             is_found = commit->sigs[i].flag != COMMIT_ABSENT &&
                        memcmp(commit->sigs[i].address, search->address, ADDRESS_SIZE) == 0;
             *vote = (struct key_signature){
@@ -77,7 +81,12 @@ static bool find_vote(const struct takeover *takeover, const struct vote_search 
 bool takeover_has_signed(const struct takeover *takeover, const struct reply_status *status,
                          int64_t above)
 {
-    const struct vote_search search = {OWN_NODE, RECENT_COMMITS, above, "", status->address};
+    const struct vote_search search = {.endpoint = OWN_NODE,
+                                       .commits = RECENT_COMMITS,
+                                       .above = above,
+                                       .chain_id = "",
+                                       .address = status->address,
+                                       .needs_final = true};
     struct key_signature unused;
     return find_vote(takeover, &search, &unused);
 }
@@ -138,7 +147,10 @@ bool takeover_see_second_signer(const struct takeover *takeover)
     if (!*takeover->node.home || !read_local_key(takeover, address, chain_id))
         return false;
     for (uint32_t endpoint = settings_urls(takeover->settings, urls); endpoint-- > 0;) {
-        const struct vote_search search = {endpoint, KEY_QUIET_BLOCKS, 0, chain_id, address};
+        const struct vote_search search = {.endpoint = endpoint,
+                                           .commits = KEY_QUIET_BLOCKS,
+                                           .chain_id = chain_id,
+                                           .address = address};
         if (!find_vote(takeover, &search, &vote))
             continue;
         const struct key_own own = read_own_signing(takeover);

@@ -51,12 +51,9 @@ struct control_client {
 
 struct control {
     struct control_config config;
-    char path[CONTROL_PATH_MAX];
-    int listener;
+    struct control_socket socket;
     struct wake *beat; /* while there are clients */
     bool deaf;         /* no descriptor is left: tried again with the next beat */
-    dev_t device;
-    ino_t inode;
     struct control_client *clients;
     uint32_t count;
     uint64_t serial; /* of the latest client */
@@ -392,7 +389,7 @@ static int on_listener(zloop_t *loop, zmq_pollitem_t *item, void *argument);
 
 static void listen_again(struct control *control)
 {
-    zmq_pollitem_t item = {.fd = control->listener, .events = ZMQ_POLLIN};
+    zmq_pollitem_t item = {.fd = control->socket.listener, .events = ZMQ_POLLIN};
     control->deaf = zloop_poller(control->config.loop, &item, on_listener, control) != 0;
     if (!control->deaf)
         zloop_poller_set_tolerant(control->config.loop, &item);
@@ -401,7 +398,7 @@ static void listen_again(struct control *control)
 /* No descriptor or memory is left: the connection goes on waiting, and the loop would turn for nothing. */
 static void rest(struct control *control)
 {
-    zmq_pollitem_t item = {.fd = control->listener};
+    zmq_pollitem_t item = {.fd = control->socket.listener};
     zloop_poller_end(control->config.loop, &item);
     control->deaf = true;
     wake_set(control->beat, BEAT_MS);
@@ -491,59 +488,90 @@ static bool bind_listener(struct control *control, struct fault *fault)
     RIGHTS_AS(0);
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     struct stat about;
-    memcpy(address.sun_path, control->path, strlen(control->path));
+    memcpy(address.sun_path, control->socket.path, strlen(control->socket.path));
     if (!make_way(&address, fault))
         return false;
-    control->listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (control->listener < 0 || fchmod(control->listener, 0600) != 0)
-        return fault_set(fault, "%s: the socket cannot be created: %s", control->path,
+    control->socket.listener = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (control->socket.listener < 0 || fchmod(control->socket.listener, 0600) != 0)
+        return fault_set(fault, "%s: the socket cannot be created: %s", control->socket.path,
                          strerror(errno));
-    if (bind(control->listener, (const struct sockaddr *)&address, sizeof address) != 0)
+    if (bind(control->socket.listener, (const struct sockaddr *)&address, sizeof address) != 0)
         return fault_set(fault, "%s: %s; expected a folder that the agent can write to",
-                         control->path, strerror(errno));
-    if (lstat(control->path, &about) != 0 || listen(control->listener, BACKLOG) != 0)
-        return fault_set(fault, "%s: %s", control->path, strerror(errno));
-    control->device = about.st_dev;
-    control->inode = about.st_ino;
+                         control->socket.path, strerror(errno));
+    if (lstat(control->socket.path, &about) != 0 || listen(control->socket.listener, BACKLOG) != 0)
+        return fault_set(fault, "%s: %s", control->socket.path, strerror(errno));
+    control->socket.device = about.st_dev;
+    control->socket.inode = about.st_ino;
     return true;
+}
+
+/* Returns whether the socket's file is still the one that it has created. */
+static bool has_own_file(const struct control_socket *socket)
+{
+    RIGHTS_AS(0);
+    struct stat about;
+    return socket->inode != 0 && lstat(socket->path, &about) == 0 &&
+           about.st_dev == socket->device && about.st_ino == socket->inode;
+}
+
+void control_close_socket(struct control_socket *socket)
+{
+    RIGHTS_AS(0);
+    if (has_own_file(socket))
+        unlink(socket->path);
+    if (*socket->path && socket->listener >= 0)
+        close(socket->listener);
+    *socket = (struct control_socket){};
+}
+
+/* Takes over the kept socket if it can still be reached at the path, or else creates one. */
+static bool open_socket(struct control *control, const char *path, struct fault *fault)
+{
+    struct control_socket *kept = control->config.kept;
+    size_t length = strlen(path);
+    if (length == 0 || length >= CONTROL_PATH_MAX)
+        return fault_set(fault,
+                         "%s: expected a path of 1 to %d bytes; give agent.control a shorter one",
+                         path, CONTROL_PATH_MAX - 1);
+    if (kept && strcmp(kept->path, path) == 0 && has_own_file(kept)) {
+        control->socket = *kept;
+        *kept = (struct control_socket){};
+        return true;
+    }
+    if (kept)
+        control_close_socket(kept);
+    memcpy(control->socket.path, path, length);
+    return bind_listener(control, fault);
 }
 
 struct control *control_create(const struct control_config *config, struct fault *fault)
 {
     struct control *control = calloc(1, sizeof *control);
-    size_t length = strlen(config->path);
     assert(control);
     control->config = *config;
-    control->config.path = control->path;
-    control->listener = -1;
-    if (length == 0 || length >= CONTROL_PATH_MAX)
-        fault_set(fault, "%s: expected a path of 1 to %d bytes; give agent.control a shorter one",
-                  config->path, CONTROL_PATH_MAX - 1);
-    else {
-        memcpy(control->path, config->path, length);
-        if (bind_listener(control, fault) &&
-            wake_open(&control->beat, config->loop, on_beat, control, fault)) {
-            listen_again(control);
-            return control;
-        }
-    }
-    control_destroy(&control);
-    return NULL;
+    control->config.path = control->socket.path;
+    control->socket.listener = -1;
+    if (open_socket(control, config->path, fault) &&
+        wake_open(&control->beat, config->loop, on_beat, control, fault))
+        listen_again(control);
+    else
+        control_destroy(&control);
+    return control;
 }
 
 void control_destroy(struct control **control)
 {
     struct control *c = *control;
-    struct stat about;
     if (!c)
         return;
     while (c->clients)
         destroy_client(c->clients);
-    RIGHTS_AS(0);
-    if (c->inode != 0 && lstat(c->path, &about) == 0 && about.st_dev == c->device &&
-        about.st_ino == c->inode)
-        unlink(c->path);
-    loop_close(c->config.loop, &c->listener);
+    if (c->socket.listener >= 0)
+        zloop_poller_end(c->config.loop, &(zmq_pollitem_t){.fd = c->socket.listener});
+    if (c->config.kept && c->socket.inode != 0)
+        *c->config.kept = c->socket;
+    else
+        control_close_socket(&c->socket);
     wake_destroy(&c->beat);
     free(c);
     *control = NULL;

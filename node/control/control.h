@@ -40,6 +40,14 @@
 struct control;
 struct control_client; /* one request and its answer */
 
+/* A socket that listens. It can pass from one control to the next, and commands wait for that. */
+struct control_socket {
+    char path[CONTROL_PATH_MAX]; /* "": there is none */
+    int listener;
+    dev_t device;
+    ino_t inode;
+};
+
 struct control_config {
     zloop_t *loop;    /* borrowed */
     const char *path; /* copied */
@@ -52,13 +60,19 @@ struct control_config {
                      const json_t *answer);
     /* The client has gone; nothing may be sent to it any more. Not called after control_answer(). */
     void (*gone)(void *owner, struct control_client *client);
+    /* Where the socket is kept between two controls. With NULL, each has its own. */
+    struct control_socket *kept;
 };
 
 /* NULL with a fault: the path cannot be one, another agent answers there, or it cannot be made. */
 struct control *control_create(const struct control_config *config, struct fault *fault);
 
-/* Removes the socket and drops who waits, without gone(). Not from within request() or gone(). */
+/* Drops who waits, without gone(), and removes the socket unless it is kept. Not from within
+ * request() or gone(). */
 void control_destroy(struct control **control);
+
+/* Closes a kept socket, if there is one, and removes its file. */
+void control_close_socket(struct control_socket *socket);
 
 /* Returns the user who has connected, as the kernel reports it. */
 uid_t control_get_uid(const struct control_client *client);

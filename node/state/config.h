@@ -9,6 +9,8 @@
 #include "coord/coord.h"
 #include "node/settings/settings.h"
 
+struct control_socket;
+
 struct agent_config {
     zloop_t *loop;                   /* borrowed */
     const struct settings *settings; /* borrowed */
@@ -21,6 +23,9 @@ struct agent_config {
     /* Asks for the agent to be destroyed and created again once its handlers have returned, as
      * after an upgrade. */
     void (*anew)(void *owner);
+    /* Keeps the control socket open meanwhile, so that commands wait for the next agent. Whoever
+     * sets it closes it in the end. It can be NULL. */
+    struct control_socket *socket;
     /* Returns a new list of systemd's units that would also start the node. It can be NULL. */
     json_t *(*list_old_units)(const struct settings *settings);
     /* If too few others can compare this node's genesis, it is started only after the operator

@@ -150,11 +150,14 @@ bool status_is_version_opening(const struct agent *agent)
 bool status_is_version_young(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
-    int64_t since_ms = agent->vitals.run.began_ms;
+    const struct vitals *vitals = &agent->vitals;
+    if (vitals->exits.without_block > 0)
+        return false;
     if (m->state == COORD_OFFLINE)
-        since_ms = agent->node.step != STEP_NONE ? agent->node.step_ms : 0;
-    return since_ms != 0 && agent->vitals.exits.without_block == 0 &&
-           zclock_mono() - since_ms < m->expected_ms / 2;
+        return agent->node.step != STEP_NONE && agent->node.step_ms != 0 &&
+               zclock_mono() - agent->node.step_ms < m->expected_ms / 2;
+    return vitals_measure_start_ms(vitals) < m->expected_ms / 2 ||
+           vitals_measure_chance_ms(vitals) < FIRST_SIGNATURE_MS;
 }
 
 struct advice advise_undo(const struct agent *agent)
@@ -193,11 +196,9 @@ struct advice advise_undo_or_restart(const struct agent *agent)
  * judged by its signatures. A restart or a return would only cost more blocks then. */
 static bool is_just_started(const struct agent *agent)
 {
-    int64_t started_ms = agent->vitals.run.began_ms;
     int64_t in_sync_ms = guard_is_on_trial(agent) ? agent->guard.trial.evidence.counting.ms : 0;
-    return (started_ms > 0 && zclock_mono() - started_ms < FIRST_SIGNATURE_MS) ||
-           (in_sync_ms > 0 && stall_read_awake_ms() - in_sync_ms < FIRST_SIGNATURE_MS) ||
-           vitals_measure_start_ms(&agent->vitals) < FIRST_SIGNATURE_MS;
+    return (in_sync_ms > 0 && stall_read_awake_ms() - in_sync_ms < FIRST_SIGNATURE_MS) ||
+           vitals_measure_chance_ms(&agent->vitals) < FIRST_SIGNATURE_MS;
 }
 
 struct advice advise_on_no_signature(const struct agent *agent)

@@ -63,6 +63,7 @@ static void advance_jail_clock(struct agent *agent, const struct alarm_facts *of
         .limit_ms = alarm->jail.limit_ms,
         .left_ms =
             settings_watches_only(agent->settings) ? alarm->jail.left_ms : alarm->jail.limit_ms,
+        .limit = status_count_forgiven_blocks(agent),
         .membership = find_membership(agent, of_alarm),
         .does_chain_stand = does_chain_stand(agent, of_alarm),
         .is_work_on_time = planned_is_on_time(agent)};

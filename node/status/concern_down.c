@@ -117,9 +117,9 @@ bool status_is_node_worked_on(const struct agent *agent)
  * further restart then can keep a node that starts slowly from ever coming up. */
 static bool is_start_unfinished(const struct agent *agent)
 {
-    int64_t start_ms = vitals_measure_start_ms(&agent->vitals);
-    return can_runtime_see_node(agent) && agent->vitals.run.stage == VITALS_OPENING &&
-           start_ms < settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
+    return can_runtime_see_node(agent) &&
+           vitals_is_start_unfinished(&agent->vitals,
+                                      settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
 }
 
 /* Explains a node that runs, but neither answers nor signs. */
@@ -327,11 +327,10 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         *problem = status_explain_start(agent);
     else if (vitals_is_signing_unseen(&agent->vitals))
         *problem = explain_voting_node(agent);
-    else if (guard_is_node_loading(agent) ||
-             (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent)))
-        *problem = explain_hanging_node(agent, guard_is_node_loading(agent));
-    else if (is_start_unfinished(agent))
+    else if (guard_is_node_loading(agent) || is_start_unfinished(agent))
         *problem = explain_hanging_node(agent, true);
+    else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))
+        *problem = explain_hanging_node(agent, false);
     else
         *problem = explain_unreachable_node(agent, out);
     return true;

@@ -77,7 +77,8 @@ static void check_follower_turn(const struct agent *agent, struct concerns *all)
                     coord_in_maintenance(m) ? "maintenance" : "restart",
                     concern_format_duration(agent->alarm.work.expected_ms, meant),
                     concern_format_duration(took_ms, took));
-    problem_advise(&problem, advice_exists(&undo) ? undo : advise_on_absence(agent));
+    problem_advise(&problem, advice_withhold_if(status_is_version_opening(agent), undo));
+    problem_advise(&problem, advise_on_absence(agent));
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = agent_now().ms - took_ms;
 }
 

@@ -119,9 +119,9 @@ void concerns_check_missed_blocks(const struct agent *agent, struct concerns *al
                     missed.count, missed.blocks);
     status_explain_missing_signatures(agent, false, advise_on_missed_blocks(agent, &missed),
                                       &problem);
-    if (is_urgent)
+    if (is_urgent && status_count_missable_blocks(agent) >= 0)
         problem_warn(&problem, "the chain jails it after %" PRId64 " more",
-                     agent_misses_left(agent));
+                     status_count_missable_blocks(agent));
     concern_add(agent, all, is_urgent ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
 

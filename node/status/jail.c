@@ -19,7 +19,7 @@ struct forgiveness {
 };
 
 /* A Cosmos SDK chain counts within a window. KIRA counts in a row, and deactivates. */
-static struct forgiveness count_forgiven_blocks(const struct agent *agent)
+static struct forgiveness find_forgiveness(const struct agent *agent)
 {
     const struct chain_facts *facts = agent_facts(agent);
     const struct query_slashing *slashing = &facts->patience.limit;
@@ -48,12 +48,18 @@ static bool is_without_limit(struct forgiveness blocks)
     return blocks.is_known && (blocks.limit == 0 || blocks.limit > BLOCKS_MAX);
 }
 
+int64_t status_count_forgiven_blocks(const struct agent *agent)
+{
+    const struct forgiveness blocks = find_forgiveness(agent);
+    return blocks.is_known && !is_without_limit(blocks) ? (int64_t)blocks.limit : 0;
+}
+
 /* Blocks that were seen are counted. Those since then are estimated by the clock, unless the chain
  * is known to have halted. */
 struct jail_distance status_find_jail_distance(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    const struct forgiveness blocks = count_forgiven_blocks(agent);
+    const struct forgiveness blocks = find_forgiveness(agent);
     const int64_t pace_ms = agent->vitals.facts.pace.measured_ms;
     if (is_without_limit(blocks))
         return (struct jail_distance){.limit_ms = 0};
@@ -74,9 +80,38 @@ int64_t status_get_time_to_jail_ms(const struct agent *agent)
 {
     const struct jail_distance jail = status_find_jail_distance(agent);
     if (jail.limit_ms == 0)
-        return is_without_limit(count_forgiven_blocks(agent)) ? INT64_MAX : -1;
+        return is_without_limit(find_forgiveness(agent)) ? INT64_MAX : -1;
     int64_t left_ms = jail.left_ms - (zclock_mono() - jail.counted_ms);
     return left_ms > 0 ? left_ms : 0;
+}
+
+/* Counts the blocks that the validator has missed since the chain was asked for its count. */
+static int64_t count_unreported_misses(const struct agent *agent)
+{
+    const int64_t first = agent_facts(agent)->self_at.height; /* the one after that answer */
+    int64_t missed = 0;
+    if (!agent_is_ready(agent) || first <= 0)
+        return 0;
+    const struct view *view = agent_view(agent);
+    const struct feed_validator known = status_get_validator(agent, agent->core.self);
+    struct height h = view_head(view);
+    for (uint32_t i = 0; i + 2 < VIEW_BLOCKS_KEPT && view_pulse(view, h) && h.n >= (uint64_t)first;
+         i++, h.n--)
+        missed += turns_sign(view, agent->core.self, h) == '0' && !feed_has_voted_nil(&known, h);
+    return missed;
+}
+
+int64_t status_count_missable_blocks(const struct agent *agent)
+{
+    const struct jail_distance jail = status_find_jail_distance(agent);
+    const int64_t pace_ms = agent->vitals.facts.pace.measured_ms;
+    int64_t left = agent_misses_left(agent);
+    if (left < 0 || left == INT64_MAX || status_is_known_out_of_set(agent))
+        return -1;
+    left -= count_unreported_misses(agent);
+    if (jail.is_shrinking && pace_ms > 0)
+        left -= (zclock_mono() - jail.counted_ms) / pace_ms;
+    return left > 0 ? left : 0;
 }
 
 enum problem_code status_find_penalty(const struct agent *agent)

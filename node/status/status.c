@@ -247,6 +247,12 @@ static const char *find_pending_target(const struct agent *agent)
 
 /* --- the entry point --- */
 
+const char *status_get_chain_id(const struct agent *agent)
+{
+    const char *shown = vitals_get_answer(&agent->vitals)->chain_id;
+    return agent->instance.suspended && *shown ? shown : agent->self.chain_id;
+}
+
 struct validator_status status_compute(const struct agent *agent)
 {
     struct validator_status status = {

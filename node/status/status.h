@@ -47,6 +47,10 @@ struct validator_status {
 /* Returns the validator's present status. */
 struct validator_status status_compute(const struct agent *agent);
 
+/* Returns the id of the chain that the node runs. In a fork that is the new one as soon as the node
+ * shows it. Alerts keep the old one as their label until the fork is final. */
+const char *status_get_chain_id(const struct agent *agent);
+
 /* Returns the phrase for a time without new blocks. It blames the chain only if that is proven. */
 const char *status_describe_stillness(const struct agent *agent);
 /* Returns whether the chain is seen to continue after an upgrade that this node has not
@@ -170,17 +174,22 @@ bool status_is_version_working(const struct agent *agent);
 /* Returns whether the version on trial might only start slowly. The trial has its own limit for
  * that, so a rollback is mentioned, but is not the command to type. */
 bool status_is_version_opening(const struct agent *agent);
-/* Returns whether the version, or the step that brings it, has begun only lately. If the turn is
- * late all the same, something else has used up its time. */
+/* Returns whether the version, or the step that brings it, has begun only lately, or has just ended a
+ * slow start. If the turn is late all the same, a rollback would not help. */
 bool status_is_version_young(const struct agent *agent);
 
 /* --- jail.c: jail, and a validator outside of the set, on a chain without a pause --- */
 
+/* Returns how many missed blocks the chain's rule forgives, or 0 for no limit or none that is known. */
+int64_t status_count_forgiven_blocks(const struct agent *agent);
 /* Returns the distance to jail by the chain's limit and measured pace, or else as last seen. */
 struct jail_distance status_find_jail_distance(const struct agent *agent);
 /* Returns the time until the chain jails or deactivates the validator if it signs nothing:
  * INT64_MAX for never, and -1 if no agent on this host has seen the limit and the pace. */
 int64_t status_get_time_to_jail_ms(const struct agent *agent);
+/* Returns the same in blocks, or -1 if it is not known, has no limit, or the validator is out of the
+ * set. Blocks that no node shows are estimated by the clock while its signatures are missing. */
+int64_t status_count_missable_blocks(const struct agent *agent);
 
 /* Returns the penalty that keeps the validator out of the set, or PROBLEM_OUT_OF_SET. Each penalty is
  * a case of its own, so that the alert about the outage before it does not cover it. */

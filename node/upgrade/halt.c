@@ -362,6 +362,18 @@ static bool has_only_node_passed_plan(const struct halt *halt)
            plan_get_method(current) == METHOD_HALT && !plan_is_past(halt->agent, current);
 }
 
+/* Returns whether the switch that is followed here is one that the node has missed, and has got
+ * in a turn. The chain has carried it out, so there is nothing left to prepare or to confirm. */
+static bool is_plan_left_to_turn(const struct halt *halt)
+{
+    const struct upgrade_rolling *rolling = &halt->agent->upgrade->rolling;
+    bool is_allowed = rolling->stage == ROLLING_GO || rolling->stage == ROLLING_ASKED;
+    return halt_is_planned(halt) && is_allowed && !*halt->agent->node.missed &&
+           strcmp(rolling->name, halt->kept.name) == 0 &&
+           rolling->time_s * 1000 == halt->core.memory.plan.time.ms &&
+           plan_find_passed_switch(halt->agent);
+}
+
 /* Tells the state machine when the chain schedules, replaces or cancels a plan with a halt. */
 static void follow_scheduled_plan(struct halt *halt)
 {
@@ -369,7 +381,8 @@ static void follow_scheduled_plan(struct halt *halt)
     const struct chain_facts *facts = chain_facts(agent->chain);
     const struct query_plan *plan = plan_find_scheduled(agent, METHOD_HALT);
     const struct ladder_memory *m = &halt->core.memory;
-    bool past = plan && m->state < LADDER_HALTED && plan_is_past(agent, plan);
+    bool past =
+        plan ? m->state < LADDER_HALTED && plan_is_past(agent, plan) : is_plan_left_to_turn(halt);
     struct ladder_event event = {.kind = LADDER_PLAN, .plan.pending = plan && !past};
     if (!facts->plan_at.known || (!plan && has_only_node_passed_plan(halt)))
         return;

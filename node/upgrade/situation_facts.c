@@ -150,8 +150,10 @@ static bool is_node_frozen(const struct agent *agent, enum halt_activity activit
     bool do_peers_continue =
         vitals_is_report_rising(&agent->vitals, VITALS_PEERS) &&
         agent->vitals.course.reports[VITALS_PEERS].height > vitals_get_height(&agent->vitals) + 1;
+    int64_t usual_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     if (!agent->vitals.run.answers)
-        return activity == ACTIVITY_NONE && is_node_up(agent);
+        return activity == ACTIVITY_NONE && is_node_up(agent) &&
+               !vitals_is_start_unfinished(&agent->vitals, usual_ms);
     return has_followed || (activity == ACTIVITY_READY && do_peers_continue);
 }
 
@@ -274,6 +276,16 @@ static struct node_trouble explain_failure_at_height(const struct agent *agent)
                                  true};
 }
 
+/* A node that finds no peer at the height starts no consensus, and so shows no votes at all. */
+static bool is_first_back(const struct agent *agent, const struct situation_facts *facts)
+{
+    const struct vitals *vitals = &agent->vitals;
+    bool is_at_height = vitals->run.answers && facts->others_height == 0 &&
+                        vitals_get_height(vitals) <= at_height_find_last_old_block(agent);
+    bool can_vote = facts->of.muteness == MUTE_NOT || facts->of.muteness == MUTE_ALONE;
+    return is_at_height && can_vote && (!facts->is_counted || facts->sees_no_others);
+}
+
 static void add_host_at_height(const struct agent *agent, const struct upgrade_report *report,
                                struct situation_facts *facts)
 {
@@ -294,6 +306,7 @@ static void add_host_at_height(const struct agent *agent, const struct upgrade_r
         SET_TEXT(facts->cause, "its version is installed, and cannot run before its height");
     } else if (is_installed) {
         add_started_node(agent, explain_failure_at_height(agent), facts);
+        facts->of.is_first = is_first_back(agent, facts);
     } else if (has_step_failed) {
         add_need(NEEDS_STEP, failure, facts);
         if (at_height->is_failure_exit)
@@ -543,14 +556,24 @@ static bool is_failed_part_ahead(const struct halt *halt, const struct situation
     return blocker == REHEARSAL_NEW_VERSION && !(facts->is_started && m->answered);
 }
 
+/* Returns how long ago the node has last taken a block of the attempt. `upgrade retry` renews the
+ * ladder's time without any block, so a block that the vitals know has to be as recent. */
+static int64_t measure_enrolled_block_ms(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    int64_t ladder_ms = measure_age_ms(agent, agent->upgrade->halt.core.memory.since.ms);
+    int64_t head_ms =
+        vitals->course.head.height > 0 ? vitals->now_ms - vitals->course.head.made_ms : 0;
+    return head_ms > ladder_ms && !vitals_is_node_rising(vitals) ? head_ms : ladder_ms;
+}
+
 static bool gather_in_attempt(const struct agent *agent, const struct upgrade_report *report,
                               struct situation_facts *facts)
 {
     const struct halt *halt = &agent->upgrade->halt;
     const struct ladder_memory *m = &halt->core.memory;
-    int64_t since_ms = measure_age_ms(agent, m->since.ms);
     bool is_following = m->state == LADDER_ENROLLED && m->ends < EXITS_MIN && !m->given_up &&
-                        since_ms < choose_still_ms(agent);
+                        measure_enrolled_block_ms(agent) < choose_still_ms(agent);
     if (halt_has_network_left(agent)) {
         facts->of.course = COURSE_CONTINUES;
         return true;

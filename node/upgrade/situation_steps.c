@@ -372,6 +372,9 @@ static void add_next_steps(const struct wording *w, struct problem *problem)
         advise_new_state(w, problem);
     else if (advice == ADVISE_FIX_OR_LOSE)
         advise_fix_or_loss(w, problem);
+    else if (advice == ADVISE_AWAIT_OTHERS)
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "status"),
+                                               "leave this node as it is, and watch them return"));
     else if (advice == ADVISE_CALL || advice == ADVISE_CHECK_PEERS_AND_CALL)
         advise_call(w, problem);
     else

@@ -78,6 +78,8 @@ static enum problem_code choose_code(const struct wording *w)
         return find_deadlock(w);
     if (situation == SITUATION_TOO_FEW && of->absence == ABSENCE_UNBEGUN)
         return PROBLEM_TOO_FEW_BEGAN;
+    if (w->diagnosis.advice == ADVISE_AWAIT_OTHERS)
+        return PROBLEM_TOO_FEW_BACK;
     if (situation == SITUATION_VERSION_FAILS && of->is_return)
         return PROBLEM_OLD_VERSION_FAILS;
     if (situation == SITUATION_WORKING && continues)
@@ -158,6 +160,8 @@ static void explain_unknown(const struct wording *w, struct problem *problem)
     const char *sight = "its node does not answer, and shows no work";
     if (w->facts->of.activity == ACTIVITY_UNSEEN)
         sight = "the agent cannot see whether that makes progress";
+    else if (w->diagnosis.advice == ADVISE_AWAIT_OTHERS)
+        sight = "no other validator is seen to be back yet";
     else if (!w->facts->is_started)
         sight = "the next step has not begun";
     else if (w->facts->of.muteness >= MUTE_ALONE)

@@ -37,6 +37,7 @@ static bool fill_row_facts(uint32_t number, struct diagnosis_facts *facts)
     facts->mute_ms = mute_times[take_digit(&number, COUNT_OF(mute_times))];
     facts->activity = take_digit(&number, ACTIVITY_COUNT);
     facts->votes = take_digit(&number, VOTES_COUNT);
+    facts->is_first = facts->muteness == MUTE_ALONE;
     facts->is_frozen = facts->course == COURSE_CONTINUES && facts->votes % 2 == 0;
     return number == 0;
 }
@@ -130,6 +131,11 @@ static bool is_advice_sound(const struct diagnosis_facts *f, struct diagnosis fo
         return f->is_frozen && f->defect == DEFECT_NONE && f->muteness < MUTE_ALONE;
     case ADVISE_CHECK_PEERS:
         return !f->is_frozen || f->muteness >= MUTE_ALONE;
+    case ADVISE_AWAIT_OTHERS:
+        return found.level == DIAGNOSIS_INFO && f->activity == ACTIVITY_READY &&
+               (f->is_first || f->votes == VOTES_LACK_OTHERS);
+    case ADVISE_CHECK_PEERS_AND_CALL:
+        return found.level > DIAGNOSIS_INFO;
     case ADVISE_TAKE_RELEASE:
         return f->release == RELEASE_OUTSIDE;
     default:

@@ -56,6 +56,22 @@ static void earlier_misses_shorten_the_time(void **state)
     assert_in_range(wait_for_page(600), 80, 95);
 }
 
+static void a_changed_rule_counts_within_an_outage(void **state)
+{
+    (void)state;
+    facts.limit = 100;
+    assert_int_equal(wait_for_page(100), NEVER);
+    facts.limit = 300;
+    assert_int_equal(wait_for_page(400), NEVER);
+    assert_int_equal(jail_clock_measure_left_ms(&jail_clock), 1300 * SECOND_MS);
+    facts.limit = 0; /* it is not known, and the pace is no rule */
+    facts.limit_ms *= 2;
+    assert_int_equal(wait_for_page(100), NEVER);
+    assert_int_equal(jail_clock_measure_left_ms(&jail_clock), 1200 * SECOND_MS);
+    facts.limit = 150;
+    assert_int_equal(wait_for_page(100), 1);
+}
+
 static void a_single_missed_block_pages_no_one(void **state)
 {
     (void)state;
@@ -141,6 +157,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_page_is_due_in_time_to_arrive_at_half),
         TEST(earlier_misses_shorten_the_time),
+        TEST(a_changed_rule_counts_within_an_outage),
         TEST(a_single_missed_block_pages_no_one),
         TEST(a_proven_halt_stops_the_clock_and_gives_no_time_back),
         TEST(short_lapses_of_a_proof_do_not_add_up),

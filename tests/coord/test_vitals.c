@@ -89,6 +89,25 @@ static void a_start_has_a_limit_that_repeating_it_does_not_renew(void **)
     assert_false(vitals_is_starting(&world.vitals));
 }
 
+static void a_slow_start_leaves_the_run_its_whole_chance(void **)
+{
+    constexpr int64_t USUAL_MS = 30000;
+    settle(VITALS_VALIDATOR, false);
+    assert_int_equal(vitals_measure_chance_ms(&world.vitals), VITALS_NEVER);
+    PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
+         {MOVE_WAIT, VITALS_OPENING, OUTAGE}, {MOVE_WAIT, VITALS_OPENING, OUTAGE});
+    assert_true(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    PLAY({MOVE_WAIT, VITALS_OPENING, OUTAGE});
+    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_true(vitals_measure_chance_ms(&world.vitals) > USUAL_MS);
+    PLAY({MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
+    assert_int_equal(vitals_measure_chance_ms(&world.vitals), 0);
+    /* A lost answer gives it no further chance. */
+    PLAY({MOVE_TIMEOUT, VITALS_UNANSWERED, OUTAGE}, {MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
+    assert_int_equal(vitals_measure_chance_ms(&world.vitals), 2000);
+    assert_false(vitals_is_start_unfinished(&world.vitals, INT64_MAX));
+}
+
 static void a_node_is_stuck_only_if_others_continue(void **)
 {
     settle(VITALS_VALIDATOR, false);
@@ -373,6 +392,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_restart_passes_each_stage),
         cmocka_unit_test(a_start_has_a_limit_that_repeating_it_does_not_renew),
+        cmocka_unit_test(a_slow_start_leaves_the_run_its_whole_chance),
         cmocka_unit_test(a_node_is_stuck_only_if_others_continue),
         cmocka_unit_test(a_stall_makes_only_a_running_node_unseen),
         cmocka_unit_test(an_answer_from_before_an_exit_is_dropped),

@@ -65,7 +65,8 @@ void server_bell(void)
 
 struct control *server_create(const char *path, struct fault *fault)
 {
-    const struct control_config config = {server.loop, path, &server, on_request, NULL, on_gone};
+    const struct control_config config = {
+        .loop = server.loop, .path = path, .owner = &server, .request = on_request, .gone = on_gone};
     return control_create(&config, fault);
 }
 

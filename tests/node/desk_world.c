@@ -62,6 +62,10 @@ void agent_prove_blocks_for_command(struct agent *a)
     (void)a;
 }
 
+void agent_ask_self(struct agent *)
+{
+}
+
 /* And tells of plans by itself. */
 void agent_ask_plan(struct agent *a)
 {

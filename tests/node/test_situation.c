@@ -161,18 +161,32 @@ static void a_provider_stops_the_time_to_jail_only_with_the_new_version(void **s
     assert_true(situation_is_chain_halted(night.agent, HALT_PROVEN));
 }
 
+static void assert_waits_calmly(void)
+{
+    assert_int_equal(code, PROBLEM_TOO_FEW_BACK);
+    assert_null(strstr(sentence, "check its peers"));
+}
+
 /* A sentry with the old version relays nothing, and the chain can continue behind it. */
 static void a_node_that_sees_only_its_own_vote_cannot_tell(void **state)
 {
     (void)state;
     count_votes(0);
     assert_int_equal(diagnose(), SITUATION_UNKNOWN);
+    assert_waits_calmly();
+    assert_int_equal(watch_with_lost_answers(0, 310000, 1000), DIAGNOSIS_CRITICAL);
+    assert_int_equal(diagnose(), SITUATION_UNKNOWN);
+    assert_int_equal(code, PROBLEM_HALT_UNEXPLAINED);
     assert_says("its sentries have upgraded");
+}
 
+static void the_first_node_in_a_proven_halt_waits_calmly(void **state)
+{
+    (void)state;
+    count_votes(0);
     witness_take_height(night.agent, VITALS_STRANGERS, night.chain.height);
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
-    assert_says("its sentries have upgraded");
-    assert_says("call ");
+    assert_waits_calmly();
 }
 
 static void votes_of_others_show_that_too_few_are_back(void **state)
@@ -195,7 +209,7 @@ static void a_node_without_peers_does_not_count_who_is_back(void **state)
     for (int others = 0; others <= 1; others++) {
         count_votes(others);
         assert_int_equal(diagnose(), SITUATION_UNKNOWN);
-        assert_says("check its peers");
+        assert_waits_calmly();
     }
 }
 
@@ -205,11 +219,11 @@ static void a_lack_of_votes_outlasts_the_peers_for_five_minutes(void **state)
     (void)watch_with_lost_answers(1, 30000, 1000);
     lose_peers();
     assert_int_equal(diagnose(), SITUATION_TOO_FEW);
-    assert_int_equal(code, PROBLEM_TOO_FEW_BACK);
-    assert_says("check its peers");
+    assert_waits_calmly();
     assert_int_equal(watch_with_lost_answers(0, 310000, 1000), DIAGNOSIS_CRITICAL);
     assert_int_equal(diagnose(), SITUATION_CANNOT_VOTE);
     assert_int_equal(code, PROBLEM_CANNOT_VOTE);
+    assert_says("check its peers");
 }
 
 static void a_node_without_peers_lacks_blocks_unless_others_prove_a_halt(void **state)
@@ -531,6 +545,7 @@ int main(void)
         TEST(lost_answers_do_not_put_off_the_page_for_too_few_votes),
         TEST(a_provider_stops_the_time_to_jail_only_with_the_new_version),
         TEST(a_node_that_sees_only_its_own_vote_cannot_tell),
+        TEST(the_first_node_in_a_proven_halt_waits_calmly),
         TEST(votes_of_others_show_that_too_few_are_back),
         TEST(a_node_without_peers_does_not_count_who_is_back),
         TEST(a_lack_of_votes_outlasts_the_peers_for_five_minutes),

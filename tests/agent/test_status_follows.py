@@ -1,0 +1,199 @@
+"""Tests that what status says of the node and the chain is neither old nor false. They need the
+virtual clock, on which a sleep only lets the time pass in which nothing may happen."""
+
+import base64
+import os
+import signal
+import socket
+import time
+from typing import Any
+
+from tests.agent import test_halt_advice as halts
+from tests.agent.test_halt_advice import (
+    add_to_start,
+    list_codes,
+    type_line,
+    wait_for_code,
+    wait_for_situation,
+    wait_for_status,
+    watch_status,
+)
+from tests.agent.test_trial_evidence import NEW, PLAN, Case
+from tests.agent.test_upgrade_single_validator import GOOD
+from tests.support.agent_case import Agent, Proxy
+from tests.support.metrics import find_value
+from tests.support.net import fetch, poll
+from tests.support.protobuf import field
+
+WINDOW = 400  # of which the chain forgives half
+HALF = "5" + "0" * 17  # as the SDK writes it
+SLOW_START_S = 150
+
+
+def list_remedies(status: dict[str, Any]) -> list[str]:
+    return [one["remedy"] for one in status["concerns"] if one.get("remedy")]
+
+
+class Jail(Case):
+    def setUp(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", str(WINDOW))
+        self.program = self.home / "cosmovisor/genesis/bin/node"
+        self.broken = self.net.home / "broken"
+        add_to_start(self.program, f"[ ! -e {self.broken} ] || exit 1")
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            self.address = f"127.0.0.1:{free.getsockname()[1]}"
+
+    def start_signing_agent(self, more: dict[str, str | None]) -> Agent:
+        agent = self.start_agent({"web.listen": self.address, **more})
+        wait_for_status(agent, lambda status: status["verdict"]["word"] == "OK", "it signs")
+        self.net.next_blocks(30, 1)
+        return agent
+
+    def read_missable_blocks(self) -> float | None:
+        return find_value(fetch(f"http://{self.address}/metrics")[1], "stagger_missable_blocks")
+
+    def break_node(self) -> None:
+        self.broken.touch()
+        os.kill(self.net.pid(0), signal.SIGKILL)
+
+    def check_count_falls(self, more: dict[str, str | None]) -> None:
+        self.start_signing_agent(more)
+        before = self.read_missable_blocks()
+        assert before
+        time.sleep(20)
+        self.assertAlmostEqual(self.read_missable_blocks() or 0, before, delta=1)
+        height = self.net.height(1)
+        self.break_node()
+        time.sleep(80)
+        missed = self.net.height(1) - height
+        self.assertAlmostEqual(self.read_missable_blocks() or 0, before - missed, delta=missed / 3)
+
+    def test_the_count_falls_in_an_outage(self) -> None:
+        self.check_count_falls({})
+
+    def test_it_does_so_without_other_nodes(self) -> None:
+        self.check_count_falls({"chain.others": None})
+
+    def test_a_jailed_validator_has_no_count(self) -> None:
+        agent = self.start_signing_agent({})
+        self.net.hand("node", "jail", "0")
+        wait_for_code(agent, "jailed")
+        self.assertIsNone(self.read_missable_blocks())
+
+    def test_a_relaxed_rule_counts_at_once(self) -> None:
+        def relax(params: dict[str, Any], result: dict[str, Any]) -> dict[str, Any]:
+            if params["path"] == "/cosmos.slashing.v1beta1.Query/Params":
+                rule = field(1, field(1, 100 * WINDOW) + field(2, HALF))
+                result["response"]["value"] = base64.b64encode(rule).decode()
+            return result
+
+        proxy = self.enterContext(Proxy(self.net.urls[0]))
+        agent = self.start_signing_agent({"chain.node": proxy.here, "chain.others": None})
+        for _ in range(2):
+            self.assertIn('"jail"', agent.command("reboot", "--expected", "10m", "--json")[1])
+        proxy.changes["abci_query"] = relax
+        type_line(agent, "stagger reboot --expected 10m")
+        self.assertGreater(self.read_missable_blocks() or 0, WINDOW)
+
+
+class SlowStart(Case):
+    def setUp(self) -> None:
+        self.start_network("cosmos")
+
+    def restart_slowly(self, seconds: int) -> Agent:
+        agent = self.start_agent({"agent.expected": "5m"})
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+        add_to_start(self.home / "cosmovisor/genesis/bin/node", f"sleep {seconds}")
+        os.kill(self.net.pid(0), signal.SIGKILL)
+        return agent
+
+    def test_it_is_offered_no_restart_within_the_usual_time(self) -> None:
+        agent = self.restart_slowly(SLOW_START_S)
+        for status in watch_status(agent, SLOW_START_S + 40):
+            self.assertNotIn("stagger reboot", list_remedies(status))
+        self.assertTrue(agent.status()["signing"])
+
+    def test_one_that_hangs_is(self) -> None:
+        agent = self.restart_slowly(3000)
+        wait_for_status(
+            agent, lambda status: "stagger reboot" in list_remedies(status), "a restart", 330
+        )
+
+
+class FirstBack(halts.AtHeight):
+    def reach_halt_alone(self) -> Agent:
+        self.place_version(f"upgrades/{PLAN}", NEW)
+        agent = self.start_paged_agent(None)
+        self.schedule_upgrade(45)
+        wait_for_status(agent, lambda status: status.get("situation"), "the halt")
+        return agent
+
+    def check_calm_wait(self, agent: Agent) -> None:
+        wait_for_code(agent, "too-few-back")
+        for status in watch_status(agent, 180):
+            self.assertEqual(list_codes(status), ["too-few-back"])
+            self.assertNotIn("sentries", status["concerns"][0]["text"])
+        self.assertEqual(self.pager.list_pages(), [])
+
+    def test_it_waits_for_the_others_and_doubts_only_later(self) -> None:
+        agent = self.reach_halt_alone()
+        self.check_calm_wait(agent)
+        wait_for_status(agent, lambda status: "sentries" in str(status["concerns"]), "its peers")
+
+    def test_it_does_so_while_all_others_are_down(self) -> None:
+        agent = self.reach_halt_alone()
+        self.stop_others()
+        self.check_calm_wait(agent)
+
+
+class Fork(halts.Kira):
+    count = 4
+
+    def test_a_retry_brings_no_all_clear_for_a_dead_chain(self) -> None:
+        for agent in self.agents:
+            self.prepare(agent, GOOD, f"{GOOD}-stops-after-3")
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=150)
+        poll(lambda: self.pager.list_pages("halted"), "a page", 900, 2)
+        type_line(self.agent, "stagger upgrade retry")
+        for status in watch_status(self.agent, 90):
+            self.assertNotIn(status["situation"], (None, "behind"))
+        self.assertEqual(self.pager.list_lines("over"), [])
+
+    def test_status_has_the_new_chain_at_once_and_never_loses_the_agent(self) -> None:
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=70)
+        socket_file = self.agent.dir / "control"
+        created = socket_file.stat().st_ctime_ns
+        self.wait_on("alone-2", 5)
+        status = self.agent.status()
+        self.assertEqual((status["chain_id"], status["upgrade"]["state"]), ("alone-2", "ENROLLED"))
+        self.wait_for_verdict(1)
+        self.assertEqual(socket_file.stat().st_ctime_ns, created)
+        self.assertEqual(self.agent.stop(), 0)
+        self.assertFalse(socket_file.exists())
+
+
+class MissedSwitch(halts.Kira):
+    count = 4
+
+    def test_a_confirmation_lasts_until_the_validator_signs_and_beyond(self) -> None:
+        self.program.unlink()
+        self.start_agents()
+        self.agent.stop()
+        self.agent.write(upgrade__mode="ask", chain__others=", ".join(self.net.urls[1:3]))
+        self.agent.start().runs()
+        self.schedule("--name", GOOD, "--instate", ahead_s=70)
+        time.sleep(60)
+        self.agent.kill()
+        os.kill(self.net.pid(0), signal.SIGKILL)
+        time.sleep(110)
+        self.agent.start()
+        wait_for_situation(self.agent, "lacking")
+        type_line(self.agent, "stagger upgrade go")
+        looks = watch_status(self.agent, 20)
+        self.prepare(self.agent, GOOD, GOOD)
+        looks += watch_status(self.agent, 40)
+        self.assertTrue(looks[-1]["signing"])
+        for status in looks:
+            self.assertNotIn("stagger upgrade go", list_remedies(status), self.agent.tail())
