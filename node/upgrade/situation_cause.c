@@ -85,18 +85,22 @@ bool situation_is_signing_state_ahead(const struct agent *agent)
     return signing->copy.point.height > next && !are_others_ahead;
 }
 
-/* A consensus that has never left round 0 can also stand because its version hangs. */
+/* A consensus that has never left round 0 can also stand because its version hangs. A node that
+ * replays its WAL logs refused votes too, but it then has its own. */
 bool situation_has_lost_own_vote(const struct agent *agent)
 {
     const json_t *call = rollcall_get(agent->rollcall);
     const struct guard_signing *signing = &agent->guard.signing;
     bool stands = rollcall_has_no_votes(call) || rollcall_awaits_own_prevote(agent->rollcall);
-    bool lacks_vote = json_is_false(json_object_get(call, "own_vote")) ||
-                      (stands && signing->copy.point.round > 0);
-    return agent->vitals.run.answers && lacks_vote && !signing->is_file_lower &&
-           !is_recent(agent->vitals.run.height_ms, VOTES_MS) &&
-           signing->copy.point.height == vitals_get_height(&agent->vitals) + 1 &&
-           (int64_t)signing->copy.point.round >= in_number(call, "round");
+    bool lacks_vote = json_is_false(json_object_get(call, "own_vote"));
+    bool has_signed = !signing->is_file_lower &&
+                      signing->copy.point.height == vitals_get_height(&agent->vitals) + 1 &&
+                      (int64_t)signing->copy.point.round >= in_number(call, "round");
+    if (!agent->vitals.run.answers || is_recent(agent->vitals.run.height_ms, VOTES_MS))
+        return false;
+    if (lacks_vote && *agent->guard.cause.refused_vote) /* even if its signer is remote */
+        return true;
+    return has_signed && (lacks_vote || (stands && signing->copy.point.round > 0));
 }
 
 /* Finds the WAL that a restore has put aside after the key's last signature, and the folder in which
@@ -170,7 +174,7 @@ static struct advice advise_reset(const struct guard_signing *signing)
 void situation_advise_on_signing_state(const struct agent *agent, struct problem *problem)
 {
     const struct guard_signing *signing = &agent->guard.signing;
-    if (signing->copy.point.height == vitals_get_height(&agent->vitals) + 1)
+    if (signing->copy.point.height <= vitals_get_height(&agent->vitals) + 1)
         advise_on_lost_wal(agent, problem);
     else
         problem_advise(problem, advise_reset(signing));

@@ -30,6 +30,7 @@ def boot_host(image, request):
     host.shell(f"stagger setup --yes --runtime systemd --node-home {HOME}")
     host.shell("systemctl enable --now stagger")
     host.await_verdict("OK", PATIENCE_S)
+    host.shell("until [ -e /var/lib/stagger/working-settings/run.json ]; do sleep 1; done")
     yield host
     print(image.ask("stagger", "status").stdout)
     image.halt()
@@ -60,9 +61,9 @@ def list_commands(concern):
 
 
 def follow_advice(host, concern):
-    """Types the commands that lead out, once the operator has corrected what the node refuses."""
+    """Types the commands that lead out, and none that only shows something."""
     for command in list_commands(concern):
-        if not command.startswith("journalctl"):
+        if not command.startswith(("journalctl", "diff")):
             host.shell(command)
     host.await_signatures()
 
@@ -79,8 +80,7 @@ def test_each_error_is_quoted_and_the_advice_leads_out(host):
     configure(host, "app.toml", "pruning", "sometimes")
     host.shell("systemctl restart simd")
     concern = await_quote(host, "unknown pruning strategy sometimes")
-    assert "systemctl daemon-reload" in list_commands(concern)
-    configure(host, "app.toml", "pruning", "default")
+    assert "put-back/app.toml" in concern["remedy"]
     follow_advice(host, concern)
 
     host.shell(f"sed -i 's/simd start/& --x-retired/' {UNIT_FILE}; systemctl daemon-reload")
@@ -96,5 +96,5 @@ def test_each_error_is_quoted_and_the_advice_leads_out(host):
     host.shell(f"echo torn > {HOME}/config/node_key.json; systemctl restart simd")
     concern = await_quote(host, "invalid character")
     commands = " ".join(list_commands(concern))
-    assert "journalctl" in commands and "checksum" in concern["text"]
+    assert "journalctl" in commands and "--reason snapshot" in commands
     assert "upgrade prepare" not in commands and "--to" not in commands
