@@ -12,7 +12,7 @@ struct relapse relapse_advance(struct relapse relapse, const struct relapse_fact
     case RELAPSE_NONE:
         return enter_stage(facts->is_paged ? RELAPSE_FIRST : RELAPSE_NONE);
     case RELAPSE_FIRST:
-        return enter_stage(facts->is_paged ? RELAPSE_FIRST : RELAPSE_WATCHED);
+        return enter_stage(facts->is_paged || facts->is_down ? RELAPSE_FIRST : RELAPSE_WATCHED);
     case RELAPSE_WATCHED:
         if (facts->is_paged)
             return enter_stage(RELAPSE_OPEN);

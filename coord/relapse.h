@@ -11,6 +11,7 @@
  *   R1 only the time in which the node is seen to work counts towards the end of OPEN.
  *   R2 each further outage begins that time again, even one that is too short for a page.
  *   R3 an alert that ends earlier, such as that about a jail, leads from OPEN back to WATCHED.
+ *   R4 a first outage stays the first while it lasts, even if one of its alerts follows another.
  *
  * Example: a node is down from 3:00 to 3:02, from 3:05 to 3:07, and from 3:12 to 3:13. The first
  * outage pages, and its alert ends at 3:02. The second pages too, and that alert ends at 3:23.

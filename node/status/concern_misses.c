@@ -183,8 +183,11 @@ void concerns_check_jail_distance(const struct agent *agent, struct concerns *al
 static enum misses_answer get_answer(const struct agent *agent)
 {
     enum misses_answer answer = agent->alarm.misses.rule.answer;
+    const bool might_be_over =
+        !agent_is_ready(agent) ||
+        agent->vitals.signatures.evidence.time.ms > agent->alarm.misses.rule.latest.time.ms;
     if (agent_is_follower(agent) || status_is_known_out_of_set(agent) ||
-        agent->instance.suspended || (answer == MISSES_IN_A_ROW && !agent_is_ready(agent)))
+        agent->instance.suspended || (answer == MISSES_IN_A_ROW && might_be_over))
         return MISSES_FEW;
     return answer;
 }

@@ -50,6 +50,16 @@ static void only_a_page_within_ten_minutes_is_a_relapse(void **state)
     assert_int_equal(measure_left_s(), 0);
 }
 
+static void a_second_alert_of_one_outage_is_no_relapse(void **state)
+{
+    (void)state;
+    relapse = (struct relapse){.stage = RELAPSE_NONE};
+    pass_time(60, DOWN, true);
+    pass_time(5, DOWN, false);
+    pass_time(60, DOWN, true);
+    assert_int_equal(measure_left_s(), 0);
+}
+
 static void an_outage_without_a_page_begins_no_watch(void **state)
 {
     (void)state;
@@ -97,6 +107,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_page_within_ten_minutes_is_a_relapse),
+        cmocka_unit_test(a_second_alert_of_one_outage_is_no_relapse),
         cmocka_unit_test(an_outage_without_a_page_begins_no_watch),
         cmocka_unit_test(only_seen_work_counts_and_an_outage_begins_it_again),
         cmocka_unit_test(the_outage_after_ten_minutes_of_work_is_a_first_one),
