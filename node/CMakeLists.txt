@@ -31,8 +31,12 @@ add_library(stagger_node STATIC
     agent/precheck.c
     agent/recorder.c
     agent/recorder_blocks.c
+    agent/recorder_file.c
+    agent/recorder_gap.c
+    agent/recorder_incident.c
     agent/recorder_node.c
     agent/recorder_request.c
+    agent/recorder_upgrade.c
     agent/recorder_work.c
     agent/records.c
     agent/refusal.c
@@ -192,6 +196,8 @@ add_library(stagger_node STATIC
     command/genesis_update.c
     command/gossip_key.c
     command/history.c
+    command/history_rows.c
+    command/history_totals.c
     command/host.c
     command/host_agent.c
     command/host_group.c
@@ -555,6 +561,7 @@ add_library(stagger_node STATIC
     status/draw_wait.c
     status/estimate.c
     status/follower.c
+    status/incident.c
     status/jail.c
     status/planned.c
     status/signatures.c

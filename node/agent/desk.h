@@ -59,7 +59,8 @@ enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
 /* Who has sent a request. All zero: the agent has made it itself. */
 struct agent_caller {
     uint64_t serial; /* control_get_serial() */
-    uid_t uid;
+    uid_t uid;       /* by the kernel */
+    bool was_root;   /* as a command reports it that has dropped its rights */
     const char *command;              /* as it was sent, whatever it is turned into */
     char sudo_user[CONTROL_USER_MAX]; /* as the command reports it */
 };

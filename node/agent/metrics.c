@@ -400,6 +400,9 @@ void agent_on_metrics(void *owner, struct web_exchange *exchange)
                             !agent_is_follower(agent));
     write_open_alerts(metrics, agent->open_alerts);
     write_concern_metrics(metrics, agent);
+    metrics_write_gauge(metrics, "stagger_incident",
+                        "1: the node has an outage that no work explains, or a penalty.",
+                        incident_is_open(agent->alarm.incident.answer));
     write_node_version(metrics, agent);
     if (agent->self.known && !agent_is_follower(agent))
         write_block_counters(metrics, &agent->alarm.misses);

@@ -55,11 +55,11 @@ void agent_notifications_poll(struct agent *agent)
         (urgent || zclock_mono() - log->warned_ms >= WARN_MS))
         log_new_warnings(agent, all);
     concerns_remember(agent, all);
-    recorder_take_concerns(agent, all);
     concerns_add_pages_for_misses(agent, all);
     concerns_add_page_before_jail(agent, all);
     concerns_add_page_for_halt(agent, all);
     concerns_add_nodes_error(agent, all);
+    recorder_take_concerns(agent, all);
     all->does_node_work = concerns_show_working_node(agent, all);
     open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
                        agent->self.chain_id, all);

@@ -3,8 +3,12 @@
  *     requests, refusals          recorder_request.c
  *     work, its steps and result  recorder_work.c
  *     the node and its version    recorder_node.c
- *     missed and unseen blocks    recorder_blocks.c
- *     the agent, problems, files  recorder.c
+ *     incidents and their causes  recorder_incident.c
+ *     the stages of an upgrade    recorder_upgrade.c
+ *     missed and signed blocks    recorder_blocks.c
+ *     blocks that no agent saw    recorder_gap.c
+ *     the agent, problems         recorder.c
+ *     what is still open          recorder_file.c
  *
  * A piece of work is one restart, patch, rollback, maintenance or upgrade, from its request to its
  * result. What has begun and not ended is saved, so that the next agent continues to count.

@@ -77,17 +77,18 @@ static json_t *build_node_event_json(const struct agent *agent, const char *chan
                      json_object_get(work, "work"));
 }
 
-static void add_downtime_until(const struct node_record *node, json_t *result, int64_t until_ms)
+static void add_downtime_until(const struct recorder *recorder, int64_t until_ms)
 {
-    int64_t began_ms = events_read_time_ms(result, "began");
-    int64_t since_ms = node->down_ms > began_ms ? node->down_ms : began_ms;
+    const struct node_record *node = &recorder->node;
+    const struct piece *work = &recorder->works[WORK_CURRENT];
+    int64_t since_ms = node->down_ms > work->began_ms ? node->down_ms : work->began_ms;
     if (node->down_ms != 0 && since_ms < until_ms)
-        recorder_add_number(result, "down_ms", until_ms - since_ms);
+        recorder_add_number(work->result, "down_ms", until_ms - since_ms);
 }
 
-void recorder_add_downtime(const struct recorder *recorder, json_t *result)
+void recorder_add_downtime(const struct recorder *recorder)
 {
-    add_downtime_until(&recorder->node, result, agent_now().ms);
+    add_downtime_until(recorder, recorder_now_ms(recorder));
 }
 
 static void note_node_up(struct agent *agent, int64_t up_ms)
@@ -97,7 +98,7 @@ static void note_node_up(struct agent *agent, int64_t up_ms)
     json_t *fields = build_node_event_json(agent, "starts", work ? "work" : "recovery");
     json_set(fields, "down_ms", json_integer(up_ms > node->down_ms ? up_ms - node->down_ms : 0));
     if (work)
-        add_downtime_until(node, work, up_ms);
+        add_downtime_until(agent->recorder, up_ms);
     node->down_ms = node->unwatched_ms = node->answered_ms = 0;
     recorder_write_event(agent, "node", fields);
 }
@@ -111,7 +112,7 @@ static void note_node_down(struct agent *agent, const char *why, const char *quo
     node->process.pid = 0;
     if (node->down_ms != 0)
         return;
-    node->down_ms = agent_now().ms - for_ms;
+    node->down_ms = recorder_now_ms(agent->recorder) - for_ms;
     if (node->unwatched_stop_ms != 0)
         node->down_ms = node->unwatched_stop_ms;
     node->unwatched_stop_ms = node->stop_ms = 0;
@@ -121,12 +122,16 @@ static void note_node_down(struct agent *agent, const char *why, const char *quo
     recorder_write_event(agent, "node", fields);
 }
 
-/* Returns for how long the node has given no answer, or 0. */
+/* Returns for how long the node has given no answer, or 0. A node that has frozen has given none
+ * since its latest one, long before a question times out. */
 static int64_t measure_silence_ms(const struct vitals *vitals)
 {
     int64_t since_ms = vitals->unanswered_ms;
     if (vitals->run.answers || since_ms == 0)
         return 0;
+    if (vitals->run.answered_ms != 0 && vitals->run.silence == VITALS_SILENCE_SLOW &&
+        vitals->outage.since_ms != 0)
+        since_ms = vitals->run.answered_ms;
     return zclock_mono() -
            (vitals->run.answered_ms > since_ms ? vitals->run.answered_ms : since_ms);
 }
@@ -153,7 +158,7 @@ void recorder_take_exit(struct agent *agent, const char *text)
 void recorder_follow_node(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
-    const int64_t now_ms = agent_now().ms;
+    const int64_t now_ms = recorder_now_ms(agent->recorder);
     /* A node that has never answered has not stopped, and a new agent has yet to ask it. */
     bool is_known = agent->recorder->blocks.height > 0 &&
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
@@ -189,16 +194,30 @@ static const struct identity *find_process(const struct agent *agent)
     return handle >= 0 ? process : NULL;
 }
 
+/* The node that runs now must have started within that time, if its process is known. */
+enum unseen_stop recorder_find_unseen_stop(const struct agent *agent, int64_t since_ms,
+                                           int64_t until_ms)
+{
+    const struct recorder *recorder = agent->recorder;
+    const struct identity *process = find_process(agent);
+    const int64_t start_ms =
+        process ? recorder_from_unix_ms(recorder, identity_find_start_ms(process)) : until_ms;
+    const bool is_before_agent = since_ms < recorder->node.opened_ms + FIRST_ANSWER_MS;
+    const bool has_start = start_ms >= since_ms - FIRST_ANSWER_MS && start_ms <= until_ms;
+    return is_before_agent && has_start ? recorder->node.unseen_stop : UNSEEN_NOTHING;
+}
+
 /* Returns the latest time at which the node is known not to have worked: an agent has seen that,
  * its process had not started, or it has missed a block. */
 static int64_t find_last_down_ms(const struct recorder *recorder, const struct identity *process)
 {
     const struct node_record *node = &recorder->node;
-    int64_t last_ms = identity_find_start_ms(process);
+    const int64_t miss_ms = recorder_from_unix_ms(recorder, recorder->blocks.last_miss_ms);
+    int64_t last_ms = recorder_from_unix_ms(recorder, identity_find_start_ms(process));
     if (node->unwatched_ms > last_ms)
         last_ms = node->unwatched_ms;
-    if (recorder->blocks.last_miss_ms > last_ms)
-        last_ms = recorder->blocks.last_miss_ms;
+    if (miss_ms > last_ms)
+        last_ms = miss_ms;
     return last_ms < node->answered_ms ? last_ms : node->answered_ms;
 }
 
@@ -209,11 +228,11 @@ static void end_unwatched_downtime(struct agent *agent)
     const struct recorder *recorder = agent->recorder;
     const struct identity *process = find_process(agent);
     const int64_t answered_ms = recorder->node.answered_ms;
-    bool is_reading = recorder_is_reading_gap(recorder);
+    bool is_reading = recorder_has_gap(recorder);
     if (process && agent_is_ready(agent) && !is_reading)
         note_node_up(agent, find_last_down_ms(recorder, process));
     else if (!agent->vitals.run.answers || !place_home(agent->settings) ||
-             (!is_reading && agent_now().ms - answered_ms >= EVIDENCE_MS))
+             (!is_reading && recorder_now_ms(agent->recorder) - answered_ms >= EVIDENCE_MS))
         note_node_up(agent, answered_ms);
 }
 
@@ -229,7 +248,7 @@ static void follow_process(struct agent *agent)
         return;
     if (known->pid != 0) {
         note_node_down(agent, "unseen", "", agent->vitals.silence_ms);
-        note_node_up(agent, agent_now().ms);
+        note_node_up(agent, recorder_now_ms(agent->recorder));
     }
     node->process = *process;
     agent->recorder->has_changed = true;

@@ -21,7 +21,9 @@ static json_t *build_request_json(const struct agent_request *request)
     json_t *facts = json_pack("{s:s}", "asked_by", owners[request->owner]);
     if (caller->serial != 0) {
         json_set(facts, "command", json_string(caller->command));
-        json_set(facts, "uid", json_integer(caller->uid));
+        json_set(facts, "uid", json_integer(caller->was_root ? 0 : caller->uid));
+        if (caller->was_root && caller->uid != 0)
+            json_set(facts, "socket_uid", json_integer(caller->uid));
     } else {
         json_set(facts, "command", json_string(agent_request_name(request)));
     }

@@ -3,7 +3,7 @@
  *     request --> waits --> current: steps, failures --> over: its last blocks --> result
  *                   +--> cancelled, replaced, outdated ------------------------------^
  *
- * One piece is current at a time, and bears the costs. An upgrade ends the piece before it, and
+ * One piece is current at a time, and bears the costs that no incident does. An upgrade ends the piece before it, and
  * whatever is done to the node during an upgrade is a part of that. */
 #include <string.h>
 
@@ -11,6 +11,7 @@
 #include "node/agent/restart.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/upgrade/halt.h"
 #include "node/upgrade/history.h"
 #include "node/upgrade/report.h"
 #include "proto/base/text.h"
@@ -68,18 +69,43 @@ static const char *find_request_outcome(const struct agent *agent, const struct 
     return request ? outcomes[request->stage] : NULL;
 }
 
-static bool has_upgrade_failed(const struct agent *agent, const struct piece *work)
+/* Returns a new reference to the upgrade's entry in upgrades.json, or NULL. */
+static json_t *find_upgrade(const struct agent *agent, const struct piece *work)
 {
     json_auto_t *upgrades = history_read(agent_dir(agent), NULL);
     for (size_t i = json_array_size(upgrades); i-- > 0;) {
-        const json_t *upgrade = json_array_get(upgrades, i);
+        json_t *upgrade = json_array_get(upgrades, i);
         if (events_has_text(upgrade, "name", in_text(work->result, "target")))
-            return events_has_text(upgrade, "verdict", "fail");
+            return json_incref(upgrade);
     }
-    return false;
+    return NULL;
 }
 
-static const char *judge_outcome(const struct agent *agent, const struct piece *work)
+static bool has_upgrade_failed(const struct agent *agent, const struct piece *work)
+{
+    json_auto_t *upgrade = find_upgrade(agent, work);
+    return events_has_text(upgrade, "verdict", "fail");
+}
+
+/* Returns whether the node has given evidence since the work's latest step. A new agent does not
+ * know at once that an upgrade has only stopped the node, so that needs a start or a verdict. */
+static bool has_node_worked(const struct agent *agent, const struct piece *work)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const int64_t since_ms = work->step_ms != 0 ? work->step_ms : vitals->opened_ms;
+    const bool is_up =
+        agent->node.step == STEP_NONE && vitals->run.answers && vitals->outage.since_ms == 0;
+    if (!is_up ||
+        (vitals->worked_ms <= since_ms && vitals->signatures.evidence.made_ms <= since_ms))
+        return false;
+    if (!is_of_kind(work, "upgrade") || work->has_started_node)
+        return true;
+    json_auto_t *entry = find_upgrade(agent, work);
+    return *in_text(entry, "verdict") != '\0';
+}
+
+/* Returns the outcome by what the agent has done, whether or not the node has worked since. */
+static const char *judge_steps(const struct agent *agent, const struct piece *work)
 {
     const char *outcome = find_request_outcome(agent, work);
     if (is_of_kind(work, "upgrade"))
@@ -99,6 +125,19 @@ static const char *judge_outcome(const struct agent *agent, const struct piece *
     return is_undone || (restart && !in_bool(restart, "ok")) ? "failed" : "done";
 }
 
+/* Work is done only if its version has worked. `is_replaced` means that later work ends it. */
+static const char *judge_outcome(const struct agent *agent, const struct piece *work,
+                                 bool is_replaced)
+{
+    const char *outcome = judge_steps(agent, work);
+    const bool needs_evidence = work->has_touched_node && !is_of_kind(work, "maintenance");
+    if (strcmp(outcome, "done") != 0 || !needs_evidence || work->has_worked)
+        return outcome;
+    if (work->failure_gist != 0)
+        return "failed";
+    return is_replaced ? "replaced" : "unproven";
+}
+
 static void write_result(struct agent *agent, struct piece *work, const char *outcome)
 {
     json_set(work->result, "outcome", json_string(outcome));
@@ -112,20 +151,21 @@ static bool is_same_version(const json_t *one, const json_t *other)
            events_has_text(one, "sha256", in_text(other, "sha256"));
 }
 
-static void end_current_work(struct agent *agent)
+static void end_current_work(struct agent *agent, bool is_replaced)
 {
     struct piece *work = get_current(agent), *trial = &agent->recorder->works[WORK_ON_TRIAL];
     if (!work->result)
         return;
-    const char *outcome = judge_outcome(agent, work);
-    recorder_give_up_gap(agent);
+    const char *outcome = judge_outcome(agent, work, is_replaced);
     if (work->has_touched_node)
-        recorder_note_unread_work(agent, work->result);
+        recorder_note_unread_work(agent, work);
     recorder_look_at_version(agent);
-    recorder_add_downtime(agent->recorder, work->result);
+    recorder_add_downtime(agent->recorder);
+    json_set(work->result, "lasted_ms",
+             json_integer(recorder_now_ms(agent->recorder) - work->began_ms));
     json_t *version = recorder_build_version_json(agent->recorder);
     json_set(work->result, "to", version);
-    if (is_of_kind(work, "patch") && strcmp(outcome, "done") == 0) {
+    if (is_of_kind(work, "patch") && strcmp(judge_steps(agent, work), "done") == 0) {
         forget_work(agent, trial);
         *trial = (struct piece){.result = json_copy(work->result), .request_id = work->request_id};
         json_set(trial->result, "tried", json_incref(version));
@@ -133,16 +173,14 @@ static void end_current_work(struct agent *agent)
     if (is_same_version(json_object_get(work->result, "tried"), version) || !work->has_restored)
         json_object_del(work->result, "tried");
     write_result(agent, work, outcome);
+    recorder_write_signed(agent, true);
 }
 
 /* --- the beginning --- */
 
-/* An id is a time, so that it differs from earlier ones even if the saved work is lost. */
 static void give_id(struct recorder *recorder, json_t *facts)
 {
-    int64_t now_ms = agent_now().ms;
-    recorder->last_work_id = now_ms > recorder->last_work_id ? now_ms : recorder->last_work_id + 1;
-    json_set(facts, "work", json_integer(recorder->last_work_id));
+    json_set(facts, "work", json_integer(recorder_make_id(recorder)));
 }
 
 /* Ends the current work, and makes this one current. It leaves `next` empty. */
@@ -150,17 +188,18 @@ static void begin_work(struct agent *agent, struct piece *next)
 {
     const struct piece taken = *next;
     *next = (struct piece){0};
-    end_current_work(agent);
+    end_current_work(agent, true);
     recorder_look_at_version(agent);
     json_t *result = taken.result;
     *get_current(agent) = taken;
+    get_current(agent)->began_ms = recorder_now_ms(agent->recorder);
     if (!json_object_get(result, "work"))
         give_id(agent->recorder, result);
     if (!json_object_get(result, "from"))
         json_set(result, "from", recorder_build_version_json(agent->recorder));
-    json_object_update_new(result, json_pack("{s:o, s:i, s:i}", "began",
+    json_object_update_new(result, json_pack("{s:o, s:i, s:i, s:i}", "began",
                                              events_build_time_json(agent_now().ms), "down_ms", 0,
-                                             "missed", 0));
+                                             "missed", 0, "out_ms", 0));
     json_object_del(result, "unseen_blocks");
     agent->recorder->has_changed = true;
 }
@@ -345,8 +384,12 @@ static const char *find_step_version(const struct agent *agent, enum owner_step 
         return runtime_previous(agent->runtime);
     if (step != OWNER_INSTALL)
         return runtime_installed(agent->runtime);
-    return is_of_kind(work, "upgrade") ? in_text(work->result, "target")
-                                       : runtime_target(agent->runtime);
+    if (!is_of_kind(work, "upgrade"))
+        return runtime_target(agent->runtime);
+    const struct halt_summary halt = halt_summarize(agent);
+    if (halt.ladder && !halt.attempt.new_program) /* the network returns */
+        return in_text(json_object_get(work->result, "from"), "name");
+    return in_text(work->result, "target");
 }
 
 /* Notes why a version is given up, and which one that is. */
@@ -371,6 +414,8 @@ void recorder_begin_step(struct agent *agent)
     if (!agent->recorder)
         return;
     struct piece *work = get_current(agent);
+    if (is_upgrading(agent))
+        recorder_follow_upgrades(agent, true); /* the halt comes before its steps */
     bool is_plain = doing->cause == CAUSE_RESTART || doing->cause == CAUSE_SETTING;
     choose_current_work(agent);
     if (!work->result && doing->step == OWNER_STOP)
@@ -379,6 +424,9 @@ void recorder_begin_step(struct agent *agent)
         return;
     recorder_write_misses(agent, true);
     work->has_touched_node = true;
+    work->has_started_node |= doing->step == OWNER_START;
+    work->has_worked = false;
+    work->step_ms = zclock_mono();
     if (doing->step != OWNER_STOP && agent->recorder->node.unwatched_stop_ms != 0)
         recorder_note_node_down(agent, "work", ""); /* the stop has ended without an agent */
     work->is_plain_restart = is_plain;
@@ -393,7 +441,7 @@ void recorder_begin_step(struct agent *agent)
                          restores && runtime_has_backup(agent->runtime) ? json_true() : NULL));
     if (doing->step == OWNER_STOP && agent->recorder->node.down_ms == 0 &&
         runtime_traits(agent->runtime)->starts) {
-        agent->recorder->node.stop_ms = agent_now().ms;
+        agent->recorder->node.stop_ms = recorder_now_ms(agent->recorder);
         agent->recorder->has_changed = true;
     }
     if (doing->step == OWNER_RESTORE) /* it stops the node too */
@@ -467,7 +515,17 @@ static bool are_costs_known(const struct agent *agent, const struct piece *work)
     json_auto_t *restart = work->is_plain_restart ? restart_judge_outcome(agent) : NULL;
     if (work->is_plain_restart && !in_bool(restart, "ok"))
         return false;
-    return agent->recorder->node.down_ms == 0 && recorder_is_count_complete(agent);
+    return agent->recorder->node.down_ms == 0 && recorder_is_count_complete(agent) &&
+           (work->has_worked || is_of_kind(work, "maintenance"));
+}
+
+/* Returns whether the last blocks are worth a longer wait: they are being read, or the node is
+ * catching up. */
+static bool are_last_blocks_coming(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const bool is_behind = vitals->run.answer.is_catching_up || vitals_is_far_behind(vitals);
+    return recorder_is_reading_gap(agent->recorder) || (is_behind && vitals_is_node_rising(vitals));
 }
 
 void recorder_follow_work(struct agent *agent)
@@ -477,14 +535,17 @@ void recorder_follow_work(struct agent *agent)
     if (!work->result)
         return;
     follow_turn_state(agent, work);
+    if (!work->has_worked && has_node_worked(agent, work))
+        work->has_worked = agent->recorder->has_changed = true;
     if (!is_work_over(agent, work)) {
         work->over_ms = 0;
         return;
     }
     if (work->over_ms == 0)
         work->over_ms = zclock_mono();
-    if (are_costs_known(agent, work) || zclock_mono() - work->over_ms >= LAST_BLOCKS_MS)
-        end_current_work(agent);
+    if (are_costs_known(agent, work) ||
+        (zclock_mono() - work->over_ms >= LAST_BLOCKS_MS && !are_last_blocks_coming(agent)))
+        end_current_work(agent, false);
 }
 
 void recorder_drop_waiting_work(struct agent *agent)

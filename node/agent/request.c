@@ -106,6 +106,7 @@ enum {
     KEEPS_KEY,
     STOP,
     SUDO_USER,
+    WAS_ROOT,
     PRELIMINARY,
     KEY_COUNT
 };
@@ -138,6 +139,7 @@ static const struct key keys[KEY_COUNT] = {
     [KEEPS_KEY] = {"keeps_key", take_bool, AT(keeps_key)},
     [STOP] = {"stop", take_bool, AT(stop)},
     [SUDO_USER] = {"sudo_user", take_text, TEXT_AT(caller.sudo_user)},
+    [WAS_ROOT] = {"was_root", take_bool, AT(caller.was_root)},
     [PRELIMINARY] = {"preliminary", take_bool, AT(is_preliminary)},
 };
 
@@ -241,7 +243,7 @@ static bool take_named(const char *name, const json_t *value, struct agent_reque
                        struct fault *fault)
 {
     char quoted[INPUT_QUOTE_MAX];
-    const uint32_t allowed = questions[request->question].keys | KEY(SUDO_USER);
+    const uint32_t allowed = questions[request->question].keys | KEY(SUDO_USER) | KEY(WAS_ROOT);
     for (size_t i = 0; i < KEY_COUNT; i++)
         if (strcmp(name, keys[i].name) == 0 && (allowed >> i & 1))
             return keys[i].take(value, &keys[i], (char *)request + keys[i].place, fault);

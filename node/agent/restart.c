@@ -10,6 +10,7 @@
 #include "node/group/group.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/incident.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
@@ -106,6 +107,7 @@ void restart_node(struct agent *agent)
 {
     agent->node.restart.failure[0] = '\0';
     agent->node.restart.is_for_setting = false;
+    status_take_restart(agent);
     agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 

@@ -101,6 +101,7 @@ static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
         excuses->step_ms = 0;
     else if (excuses->step_ms == 0)
         excuses->step_ms = zclock_mono();
+    excuses->has_upgrade_failed = false;
     if (!is_upgrading)
         return;
     report_collect(agent, &upgrade);
@@ -108,6 +109,7 @@ static void add_upgrade_facts(struct agent *agent, struct alarm_facts *facts)
     const bool is_diagnosed = diagnosis->situation != SITUATION_NONE;
     const bool is_in_time = is_diagnosed && diagnosis->situation != SITUATION_UNMANAGED &&
                             diagnosis->level < DIAGNOSIS_CRITICAL;
+    excuses->has_upgrade_failed = is_diagnosed && diagnosis->level == DIAGNOSIS_CRITICAL;
     facts->step_ms = is_in_time ? 0 : measure_age_ms(excuses->step_ms);
     facts->is_migrating = guard_is_node_migrating(agent);
     facts->is_upgrade_past = !is_diagnosed || upgrade.facts.course != COURSE_UNSEEN;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/rights.h"
 #include "node/command/no_agent.h"
 #include "node/keys/account_open.h"
 #include "proto/base/bech32.h"
@@ -226,9 +227,24 @@ void control_add_sudo_user(json_t *request)
         json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
 }
 
+bool control_is_root_hidden(const char *path)
+{
+    return rights_find_caller() == 0 &&
+           (rights_are_reduced() || rights_find_controller(path).uid != 0);
+}
+
+/* An agent of 0.8.0 would refuse the key. Its status lacks `incident`. */
+void control_add_root(json_t *request, const char *path, const json_t *status)
+{
+    if (control_is_root_hidden(path) && json_object_get(status, "incident"))
+        json_set(request, "was_root", json_true());
+    else
+        json_object_del(request, "was_root");
+}
+
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
 static enum command_status meet(const struct control_talk *talk, struct control_wait *wait,
-                                const json_t *request, char who[WHO_MAX])
+                                json_t *request, char who[WHO_MAX])
 {
     const bool is_question = control_is_question(request);
     json_t *status;
@@ -240,6 +256,7 @@ static enum command_status meet(const struct control_talk *talk, struct control_
         return COMMAND_NO_NETWORK;
     }
     bool good = is_ours(talk, wait->path, status);
+    control_add_root(request, wait->path, status);
     *who = '\0';
     if (good && *in_text(status, "address") && !*in_text(status, "moniker"))
         snprintf(who, WHO_MAX, "%.8s on %s", in_text(status, "address"),

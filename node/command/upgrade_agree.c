@@ -52,6 +52,11 @@ static json_t *send_plan(struct command_call *call, const struct upgrade_agreeme
                                 "stays_down", wish->stays_down, "check", only_checks);
     if (!only_checks)
         control_add_sudo_user(request);
+    json_auto_t *status = NULL;
+    if (!only_checks && control_is_root_hidden(path) &&
+        control_wait_ask(&wait, json_pack("{s:s}", "command", "status"), &status, &call->fault) ==
+            CONTROL_HEARD)
+        control_add_root(request, path, status);
     enum control_heard heard = control_wait_ask(&wait, request, &answer, &call->fault);
     *is_absent =
         heard == CONTROL_UNREAD && wait.lost_ms == 0 && (errno == ENOENT || errno == ECONNREFUSED);

@@ -25,6 +25,7 @@
 #define EVENTS_OLD_FILES 3
 #define EVENTS_TEXT_MAX 1600
 #define EVENTS_DURATION_MAX 32
+#define EVENTS_MOMENT_MAX 24
 
 /* --- events_file.c --- */
 
@@ -51,6 +52,16 @@ bool events_has_text(const json_t *object, const char *key, const char *text);
 /* Returns the Unix time in milliseconds that a key spells, or 0. */
 int64_t events_read_time_ms(const json_t *object, const char *key);
 
+/* Returns a count or a duration of the object, or 0 if the value cannot be one. */
+int64_t events_read_count(const json_t *object, const char *key);
+
+/* Returns a time in a part of `open`, the content of EVENTS_OPEN_FILE, as Unix time; or 0. */
+int64_t events_read_open_time_ms(const json_t *open, const json_t *part, const char *key);
+
+/* Returns whether the counts from before this event are in events, and not only in
+ * EVENTS_OPEN_FILE. If that is lost, the time since then was not seen. */
+bool events_is_count_whole(const json_t *event);
+
 json_t *events_build_time_json(int64_t time_ms);
 
 /* --- events_text.c --- */
@@ -73,6 +84,10 @@ struct events_text events_describe_cost(const json_t *result);
 const char *events_describe_outcome(const json_t *result);
 /* Returns the words of the node, its driver or a stranger that an event quotes, or "". */
 const char *events_get_quote(const json_t *event);
+/* Describes the cause of a row of `stagger history`, and how its work has ended. */
+struct events_text events_describe_row(const json_t *row);
+/* Writes a Unix time as "2027-01-31 18:00:00", and returns `text`. */
+const char *events_format_moment(int64_t ms, char text[EVENTS_MOMENT_MAX]);
 /* Writes a duration in its two largest units, such as "2m 5s", and returns `text`. */
 const char *events_format_duration(int64_t ms, char text[EVENTS_DURATION_MAX]);
 

@@ -25,6 +25,8 @@
 #define URL_ENDS " \t\r\n\"`<>"
 #define SECONDS_MAX INT64_C(253402300800) /* the year 10000 */
 
+constexpr int64_t COUNT_MAX = INT64_C(1) << 42;
+
 /* --- values --- */
 
 bool events_has_text(const json_t *object, const char *key, const char *text)
@@ -39,6 +41,26 @@ int64_t events_read_time_ms(const json_t *object, const char *key)
     if (!utc_read(text, strlen(text), &time) || time.seconds < 0 || time.seconds > SECONDS_MAX)
         return 0;
     return time.seconds * 1000 + time.nanos / 1000000;
+}
+
+int64_t events_read_count(const json_t *object, const char *key)
+{
+    const int64_t count = in_number(object, key);
+    return count > 0 && count < COUNT_MAX ? count : 0;
+}
+
+int64_t events_read_open_time_ms(const json_t *open, const json_t *part, const char *key)
+{
+    const int64_t time_ms = events_read_count(part, key);
+    const int64_t behind_ms = in_number(json_object_get(open, "clock"), "behind_ms");
+    const bool is_sane = behind_ms > -time_ms && behind_ms < COUNT_MAX;
+    return time_ms != 0 && is_sane ? time_ms + behind_ms : 0;
+}
+
+bool events_is_count_whole(const json_t *event)
+{
+    return events_has_text(event, "type", "signed") ||
+           (events_has_text(event, "type", "result") && json_object_get(event, "began"));
 }
 
 json_t *events_build_time_json(int64_t time_ms)

@@ -8,6 +8,7 @@
 #include "node/events/events.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+#include "proto/base/utc.h"
 
 #define SHORT_SHA256 12 /* digits */
 #define DAY_CHARS 10    /* of "2027-01-31" */
@@ -62,6 +63,13 @@ const char *events_format_duration(int64_t ms, char text[EVENTS_DURATION_MAX])
                         s % 3600 / 60);
     return text_fit(text, EVENTS_DURATION_MAX, "%" PRId64 "d %" PRId64 "h", s / 86400,
                     s % 86400 / 3600);
+}
+
+const char *events_format_moment(int64_t ms, char text[EVENTS_MOMENT_MAX])
+{
+    char whole[UTC_TEXT_MAX];
+    (void)utc_text(ms, whole);
+    return text_fit(text, EVENTS_MOMENT_MAX, "%.10s %.8s", whole, whole + DAY_CHARS + 1);
 }
 
 const char *events_get_quote(const json_t *event)
@@ -134,11 +142,36 @@ const char *events_describe_outcome(const json_t *result)
 {
     static const struct wording outcomes[] = {{"done", "is done"},
                                               {"failed", "has failed"},
+                                              {"unproven", "has not been seen to work"},
                                               {"cancelled", "is cancelled"},
                                               {"replaced", "is replaced by later work"},
                                               {"outdated", "is dropped, as an upgrade came first"},
                                               {0}};
     return find_words(outcomes, in_text(result, "outcome"));
+}
+
+/* Appends the cause of an incident, and the penalty that it has led to. */
+static void append_cause(struct events_text *out, const json_t *incident)
+{
+    const char *cause = in_text(incident, "cause"), *penalty = in_text(incident, "penalty");
+    append(out, "%s [%s]", in_text(incident, "headline"), cause);
+    if (strcmp(penalty, cause) != 0)
+        append_if_any(out, ", then ", penalty);
+}
+
+struct events_text events_describe_row(const json_t *row)
+{
+    struct events_text out = {""};
+    if (events_has_text(row, "type", "incident")) {
+        append(&out, "incident: ");
+        append_cause(&out, row);
+        return out;
+    }
+    json_auto_t *work =
+        json_pack("{s:s, s:s}", "kind", in_text(row, "cause"), "target", in_text(row, "target"));
+    append(&out, "%s", events_describe_work(work).text);
+    append_if_any(&out, ": ", in_text(row, "outcome"));
+    return out;
 }
 
 /* --- the types --- */
@@ -262,18 +295,69 @@ static void describe_node(const json_t *event, struct events_text *out)
 static void describe_missed(const json_t *event, struct events_text *out)
 {
     int64_t missed = in_number(event, "missed");
-    append(out, "%" PRId64 " missed %s %s", missed, missed == 1 ? "block" : "blocks",
-           in_number(event, "ended_work")
-               ? "in work that had ended before the agent could read them"
-               : "outside planned work");
+    const char *where = "outside planned work";
+    if (in_number(event, "incident"))
+        where = "in the incident";
+    else if (in_number(event, "ended_work"))
+        where = "in work that had ended before the agent could read them";
+    append(out, "%" PRId64 " missed %s %s", missed, missed == 1 ? "block" : "blocks", where);
     append_moment(out, ", since ", in_text(event, "since"));
 }
 
 static void describe_unseen(const json_t *event, struct events_text *out)
 {
-    append(out, "the agent has seen no blocks");
+    append(out, "%s",
+           events_has_text(event, "why", "lost") ? "the agent has lost its count of the blocks"
+                                                 : "the agent has seen no blocks");
     append_moment(out, " from ", in_text(event, "since"));
     append_moment(out, " to ", in_text(event, "until"));
+}
+
+static void describe_signed(const json_t *event, struct events_text *out)
+{
+    append(out, "%" PRId64 " of %" PRId64 " blocks signed", in_number(event, "signed"),
+           in_number(event, "due"));
+    append_moment(out, ", since ", in_text(event, "since"));
+}
+
+static void describe_incident(const json_t *event, struct events_text *out)
+{
+    char lasted[EVENTS_DURATION_MAX];
+    if (events_has_text(event, "change", "ends"))
+        append(out, "the incident is over after %s",
+               events_format_duration(events_read_count(event, "lasted_ms"), lasted));
+    else
+        append_moment(out, "an incident has begun at ", in_text(event, "since"));
+    append(out, ": ");
+    append_cause(out, event);
+}
+
+static void describe_upgrade(const json_t *event, struct events_text *out)
+{
+    static const struct wording changes[] = {
+        {"scheduled", "is scheduled"},
+        {"prepared", "is prepared on this host"},
+        {"confirmed", "is confirmed"},
+        {"halted", "has halted the chain"},
+        {"first-block", "has its first block"},
+        {"returned", "is abandoned, and the network returns to the previous version"},
+        {"final", "is final"},
+        {"cancelled", "is cancelled"},
+        {0}};
+    const char *change = in_text(event, "change");
+    const bool is_of_return = strcmp(change, "first-block") == 0 && in_number(event, "attempt") > 0;
+    append(out, "%supgrade %s %s", is_of_return ? "the return from " : "", in_text(event, "target"),
+           find_words(changes, change));
+    if (strcmp(change, "scheduled") == 0 && json_object_get(event, "upgrade_height"))
+        append(out, " for height %" PRId64, in_number(event, "upgrade_height"));
+    else if (strcmp(change, "scheduled") == 0)
+        append_moment(out, " for ", in_text(event, "upgrade_time"));
+    if (json_object_get(event, "block"))
+        append(out, " at height %" PRId64, in_number(event, "block"));
+    if (strcmp(change, "final") == 0)
+        append(out, ", and has %s",
+               events_has_text(event, "verdict", "pass") ? "passed" : "failed");
+    append_if_any(out, ": ", in_text(event, "text"));
 }
 
 struct events_text events_describe(const json_t *event)
@@ -281,10 +365,12 @@ struct events_text events_describe(const json_t *event)
     static const struct {
         const char *type;
         void (*describe)(const json_t *event, struct events_text *out);
-    } types[] = {
-        {"request", describe_request}, {"refusal", describe_refusal}, {"step", describe_step},
-        {"result", describe_result},   {"problem", describe_problem}, {"agent", describe_agent},
-        {"node", describe_node},       {"missed", describe_missed},   {"unseen", describe_unseen}};
+    } types[] = {{"request", describe_request},   {"refusal", describe_refusal},
+                 {"step", describe_step},         {"result", describe_result},
+                 {"problem", describe_problem},   {"agent", describe_agent},
+                 {"node", describe_node},         {"missed", describe_missed},
+                 {"unseen", describe_unseen},     {"signed", describe_signed},
+                 {"incident", describe_incident}, {"upgrade", describe_upgrade}};
     struct events_text out = {""};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (events_has_text(event, "type", types[i].type))

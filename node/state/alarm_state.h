@@ -5,6 +5,7 @@
 #define STAGGER_NODE_STATE_ALARM_STATE_H
 
 #include "coord/alarm.h"
+#include "coord/incident.h"
 #include "coord/jail_clock.h"
 #include "coord/misses.h"
 #include "coord/work.h"
@@ -47,6 +48,7 @@ struct agent_excuses {
     /* These are the conclusions of the latest poll. */
     struct alarm_facts facts;
     enum alarm_answer answer; /* here each request has its time, even that for a repair */
+    bool has_upgrade_failed;  /* the diagnosis of its halt is critical */
     bool has_rung;            /* and since then only a turn has excused the node's silence */
 };
 
@@ -57,6 +59,7 @@ struct agent_alarm {
     struct jail_distance jail;
     struct jail_clock jail_clock;
     struct alarm_misses misses;
+    struct incident incident;
     struct { /* what alarm.json has */
         bool is_loaded;
         int64_t saved_ms;
@@ -65,6 +68,7 @@ struct agent_alarm {
         struct jail_clock jail_clock;
         struct instant planned_until;
         bool are_misses_recurring;
+        enum incident_answer incident;
     } file;
     /* These are the conclusions of the latest poll. */
     enum alarm_answer answer;

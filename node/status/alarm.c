@@ -3,6 +3,7 @@
 
 #include "node/alarm/excuses.h"
 #include "node/base/json_value.h"
+#include "node/status/incident.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "node/upgrade/report.h"
@@ -87,6 +88,7 @@ void alarm_poll(struct agent *agent)
     decide_shown_answer(agent, facts);
     alarm->jail = status_find_jail_distance(agent);
     advance_jail_clock(agent, &facts);
+    status_follow_incident(agent);
     alarm_save_file(agent);
 }
 

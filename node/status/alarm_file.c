@@ -6,7 +6,7 @@
  *      "jail":{"limit_ms":57000000,"left_ms":56400000,"counted_ms":...},
  *      "clock":{"out":false,"running":true,"signed_ms":...,"allowed_ms":56400000,"used_ms":20000,
  *               "counted_ms":...},
- *      "misses":{"recurring":false,"planned_until_ms":...}}
+ *      "misses":{"recurring":false,"planned_until_ms":...},"incident":0}
  *
  * Times are Unix times. While the validator signs, jail's `counted_ms` is 0, and `clock` is null.
  * A file that cannot be read counts as empty, and nothing that is done to the node depends on it. */
@@ -77,6 +77,11 @@ void alarm_load_file(struct agent *agent)
     alarm->misses.rule.answer = in_bool(misses, "recurring") ? MISSES_RECURRING : MISSES_FEW;
     alarm->file.planned_until = alarm->misses.planned_until;
     alarm->file.are_misses_recurring = in_bool(misses, "recurring");
+    const int64_t incident = in_number(kept, "incident");
+    if (incident > 0 && incident < INCIDENT_ANSWER_COUNT)
+        alarm->incident = (struct incident){.answer = (enum incident_answer)incident,
+                                            .explained_ms = zclock_mono()};
+    alarm->file.incident = alarm->incident.answer;
     alarm->file.work = alarm->work;
     alarm->file.jail = alarm->jail;
     alarm->file.jail.is_shrinking = read_span_ms(jail, "counted_ms") > 0;
@@ -152,7 +157,8 @@ void alarm_save_file(struct agent *agent)
     if (!has_work_changed(&alarm->file.work, &alarm->work) && !has_jail_changed(alarm) &&
         !has_clock_changed(&alarm->file.jail_clock, &alarm->jail_clock) &&
         alarm->file.planned_until.ms == planned_until.ms &&
-        alarm->file.are_misses_recurring == is_recurring)
+        alarm->file.are_misses_recurring == is_recurring &&
+        alarm->file.incident == alarm->incident.answer)
         return;
     json_t *object =
         json_pack("{s:i, s:o, s:{s:I, s:I, s:I}, s:{s:b, s:I}}", "version", 1, "work",
@@ -161,6 +167,7 @@ void alarm_save_file(struct agent *agent)
                   jail->is_shrinking ? convert_to_unix_ms(jail->counted_ms) : 0, "misses",
                   "recurring", is_recurring, "planned_until_ms", (json_int_t)planned_until.ms);
     json_set(object, "clock", build_clock_json(&alarm->jail_clock));
+    json_set(object, "incident", json_integer(alarm->incident.answer));
     if (!light_save_json(agent_dir(agent), NAME, object, NULL))
         return;
     alarm->file.work = alarm->work;
@@ -168,5 +175,6 @@ void alarm_save_file(struct agent *agent)
     alarm->file.jail_clock = alarm->jail_clock;
     alarm->file.planned_until = planned_until;
     alarm->file.are_misses_recurring = is_recurring;
+    alarm->file.incident = alarm->incident.answer;
     alarm->file.saved_ms = zclock_mono();
 }

@@ -9,6 +9,7 @@
 #include "node/status/concern.h"
 #include "node/status/concern_keep.h"
 #include "node/status/concern_misses.h"
+#include "node/status/incident.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 
@@ -88,14 +89,11 @@ bool status_is_back_in_halt(const struct agent *agent)
 bool status_has_outage(const struct agent *agent)
 {
     const struct vitals *vitals = &agent->vitals;
-    const struct coord_self *own = &agent->core.own;
-    bool has_penalty = status_is_known_out_of_set(agent) && own->known &&
-                       (own->status == COORD_JAILED || own->status == COORD_INACTIVE);
+    const enum incident_answer incident = status_judge_incident(agent);
     bool has_chain_stopped = vitals->run.answers && vitals->facts.feed.still_ms > 0 &&
                              !agent_node_or_chain_is_upgrading(agent);
-    const struct misses *misses = &agent->alarm.misses.rule;
-    bool misses_most = misses->answer == MISSES_RECURRING && !misses_have_ceased(misses);
-    return vitals->outage.was_critical || has_penalty || has_chain_stopped || misses_most;
+    return vitals->outage.was_critical || has_chain_stopped || incident == INCIDENT_PENALTY ||
+           incident == INCIDENT_MISSES;
 }
 
 void concerns_check_outage(const struct agent *agent, struct concerns *all)

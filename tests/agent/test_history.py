@@ -75,13 +75,14 @@ class Case(test_trial_evidence.Case):
             (self.home / "cosmovisor" / folder / "bin/node").read_bytes()
         ).hexdigest()
 
-    def check_result(self, **wanted):
-        """Waits for a result, compares it with the chain and with `explain`, and returns it."""
+    def check_result(self, can_be_instant=False, **wanted):
+        """Waits for a result, compares it with the chain and with `explain`, and returns it. On the
+        virtual clock, a switch that waits for nothing can take no time."""
         result = self.await_event(type="result", **wanted)
         self.net.next_blocks(3, node=1)
         self.assertEqual(result["missed"], self.count_missed_blocks(), result)
         self.assertNotIn("unseen_blocks", result)
-        self.assertGreater(result["down_ms"], 0)
+        self.assertTrue(result["down_ms"] > 0 or can_be_instant, result)
         self.kill_agent()
         self.agent.runs()
         story = json.loads(self.run_as_anna("explain", "--json"))["events"]
@@ -142,8 +143,8 @@ class Turns(Case):
         self.assertEqual(totals["restarts"], 4)
         self.assertIn("a new disk", self.run_as_anna("explain", status=3))
 
-    def test_a_maintenance_does_not_get_the_blocks_of_the_failed_restart_before_it(self):
-        """The node is the only source, so the agent reads the blocks of both at the end."""
+    def test_a_repair_does_not_get_the_blocks_of_the_failed_restart_before_it(self):
+        """The node is the only source, so the agent reads all those blocks at the end."""
         self.agent.stop()
         self.agent.write(chain__others=None)
         self.agent.start().until(lambda status: status.get("signing"), "it signs")
@@ -165,13 +166,15 @@ class Turns(Case):
         self.agent.until(lambda status: status.get("state") == "OFFLINE", "it knows the turn")
         self.run_as_anna("unpause", "--wait")
         work = self.await_event(type="result", kind="maintenance")
-        self.net.next_blocks(3, node=1)
+        self.net.next_blocks(5, node=1)
         during_work = self.count_missed_blocks()
         self.agent.stop()
         late = sum(one["missed"] for one in self.list_events(ended_work=restart["work"]))
         self.assertGreater(late, 10)
         self.assertAlmostEqual(restart["missed"] + late, during_restart, delta=4)
-        self.assertAlmostEqual(work["missed"], during_work, delta=4)
+        (incident,) = [row for row in self.read_history()["rows"][-3:] if row["type"] == "incident"]
+        self.assertAlmostEqual(incident["missed"] + work["missed"], during_work, delta=4)
+        self.assertLessEqual(work["missed"], 3)  # until the next agent has opened the incident
 
     def test_the_downtime_does_not_last_until_a_dead_agent_returns(self):
         self.place_version("upgrades/v2", "1.5.3")
@@ -179,7 +182,9 @@ class Turns(Case):
         self.await_event(type="step", step="start")
         self.agent.asked(lambda: self.net.pid(0), "the node runs")
         self.kill_agent(LONG_DEATH_S)
-        self.assertLess(self.check_result(kind="patch", outcome="done")["down_ms"], 10_000)
+        self.assertLess(
+            self.check_result(can_be_instant=True, kind="patch", outcome="done")["down_ms"], 10_000
+        )
 
     def kill_agent_in_slow_stop(self, on_signal):
         """Restarts a node whose wrapper runs these commands at SIGTERM, and returns the result."""
@@ -233,6 +238,8 @@ class Turns(Case):
         self.run_as_anna("reboot", "--now", "--to", "v2", "--reason", "a fix", "--wait")
         (done,) = self.list_events(type="result", outcome="done")
         failed = self.await_event(type="result", outcome="failed")
+        self.await_event(type="incident", change="ends", cause="consensus-failure")
+        self.net.next_blocks(3, node=1)
         self.assertEqual((failed["work"], failed["reason"]), (done["work"], "a fix"))
         self.assertEqual((failed["tried"]["name"], failed["to"]["name"]), ("v2", "genesis"))
         self.assertEqual(
@@ -293,14 +300,13 @@ class Turns(Case):
         self.assertEqual((self.agent.dir / "events.jsonl.1").stat().st_ino, inode)
         self.assertEqual([one["type"] for one in self.list_events()], ["agent", "request"])
 
-    def test_the_time_without_an_agent_is_not_seen(self):
+    def test_the_time_without_an_agent_is_not_seen_until_its_blocks_are_read(self):
         self.assertEqual(self.read_history()["totals"]["unseen"], [])
         self.agent.kill()
         time.sleep(60)
         self.assertAlmostEqual(self.read_history()["totals"]["unseen_ms"], 65_000, delta=10_000)
         self.agent.start().runs()
-        self.assertAlmostEqual(self.read_history()["totals"]["unseen_ms"], 50_000, delta=20_000)
-        self.assertEqual(self.read_history("--since", "1s")["totals"]["unseen"], [])
+        self.agent.asked(lambda: not self.read_history()["totals"]["unseen"], "all are read")
         self.count_missed_blocks()
         self.run_as_anna("reboot", "--now", "--wait")
         self.check_result(kind="restart", without_turn=True, outcome="done")
@@ -350,7 +356,9 @@ class Upgrade(Case):
         self.start_others(program)
         time.sleep(10)
         self.agent.start()
-        result = self.check_result(kind="upgrade", target=PLAN, outcome="done", asked_by="plan")
+        result = self.check_result(
+            can_be_instant=True, kind="upgrade", target=PLAN, outcome="done", asked_by="plan"
+        )
         self.assertGreaterEqual(result["height"], height)
         self.assertEqual(result["from"]["sha256"], self.hash_version("genesis"))
         self.assertEqual(result["to"]["sha256"], self.hash_version(f"upgrades/{PLAN}"))

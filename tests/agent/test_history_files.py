@@ -14,8 +14,12 @@ DAY_S = 86400
 VERSION = {"name": "v2", "reported": "2.0.0", "sha256": "ab" * 32}
 
 
+def format_age(age_s):
+    return datetime.fromtimestamp(time.time() - age_s, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+
+
 def make_event(age_s, kind, /, **fields):
-    when = datetime.fromtimestamp(time.time() - age_s, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    when = format_age(age_s)
     return json.dumps({"version": 1, "time": when, "type": kind, "height": 7, **fields}) + "\n"
 
 
@@ -77,9 +81,52 @@ def test_old_files_come_first_and_bad_lines_are_skipped(folder):
 def test_the_time_before_the_first_event_is_not_seen(folder):
     assert read_history(folder)["events"] == []
     (folder / "events.jsonl").write_text(make_patch(DAY_S))
+    before, without_counts = read_history(folder, "--since", "3d")["totals"], 3 * DAY_S * 1000
+    assert before["unseen_ms"] == pytest.approx(without_counts, rel=0.01)
+    watched = {"version": 1, "blocks": {"watched_ms": int(time.time() * 1000)}}
+    (folder / "events-open.json").write_text(json.dumps(watched))
+    (folder / "events-open.json").chmod(0o600)
     unseen_ms = read_history(folder, "--since", "3d")["totals"]["unseen_ms"]
     assert unseen_ms == pytest.approx(2 * DAY_S * 1000, rel=0.01)
     assert len(read_history(folder, "--since", "2020-01-31")["events"]) == 10
+
+
+def test_periods_that_were_not_seen_are_joined(folder):
+    periods = [(900, 700), (500, 400), (800, 600), (450, 420)]
+    events = [
+        make_event(99, "unseen", since=format_age(a), until=format_age(b)) for a, b in periods
+    ]
+    (folder / "events.jsonl").write_text("".join(events) + make_patch(0))
+    totals = read_history(folder)["totals"]
+    assert totals["unseen_ms"] == pytest.approx(400_000, abs=5000)
+    assert totals["unseen"][0]["until"] < totals["unseen"][1]["since"]
+
+
+def test_a_row_has_the_blocks_of_all_its_events_and_the_totals_have_the_share(folder):
+    incident = {
+        "incident": 5,
+        "since": format_age(9000),
+        "cause": "node-hangs",
+        "headline": "hangs",
+    }
+    events = [
+        make_event(8000, "incident", change="begins", **incident),
+        make_event(5000, "missed", missed=30, incident=5),
+        make_event(4000, "missed", missed=8, incident=5),
+        make_event(4000, "incident", change="ends", until=format_age(4000), out_ms=7, **incident),
+        make_patch(3000),
+        make_event(2000, "missed", missed=1, ended_work=3000),
+        make_event(1000, "signed", signed=959, due=1000, since=format_age(11000)),
+    ]
+    (folder / "events.jsonl").write_text("".join(events))
+    history = read_history(folder)
+    rows = {row["cause"]: (row["missed"], row["out_ms"]) for row in history["rows"]}
+    assert rows == {"node-hangs": (38, 7), "patch": (3, None)}
+    assert [history["totals"][key] for key in ("missed", "signed", "due")] == [41, 959, 1000]
+    late = read_history(folder, "--since", "3500s")
+    assert [row["cause"] for row in late["rows"]] == ["patch"]
+    assert late["totals"]["due"] - late["totals"]["signed"] == late["totals"]["missed"] == 3
+    assert "95.90 %" in run_history(folder).stdout
 
 
 def test_a_stored_text_cannot_steer_the_terminal(folder):
