@@ -100,6 +100,26 @@ static const char *explain_failure(const struct agent *agent)
     return *sentence ? sentence : "it has failed its trial";
 }
 
+/* Adds the driver's own name for what the turn has installed, such as an image's id, to the note
+ * "tried". A version is given up under that name, which need not be the requested one. */
+static void note_installed_name(struct agent *agent)
+{
+    const json_t *tried = plan_notes_get(&agent->upgrade->notes, TRIED);
+    const char *installed = runtime_installed(agent->runtime);
+    if (!tried || *in_text(tried, "installed") || !*installed ||
+        strcmp(installed, in_text(tried, "previous")) == 0)
+        return;
+    json_t *note = json_deep_copy(tried);
+    json_set(note, "installed", json_text(installed));
+    plan_notes_put(&agent->upgrade->notes, TRIED, note, nullptr);
+}
+
+static bool is_given_up(const struct agent *agent, const json_t *tried)
+{
+    return guard_has_version_failed(agent, in_text(tried, "version")) ||
+           guard_has_version_failed(agent, in_text(tried, "installed"));
+}
+
 /* A plan that leaves the node's version as it is has failed if its turn has. */
 static void follow_trial(struct agent *agent, const json_t *tried)
 {
@@ -109,10 +129,10 @@ static void follow_trial(struct agent *agent, const json_t *tried)
     if (request && request->stage < REQUEST_DONE)
         return;
     const bool has_failed = request && request->stage == REQUEST_FAILED;
-    const enum spread_result result = spread_judge_trial(&(struct spread_trial){
-        .stage = request ? request->stage : REQUEST_REPLACED,
-        .is_given_up = *version ? guard_has_version_failed(agent, version) : has_failed,
-        .is_in_place = !is_previous_back(agent, tried)});
+    const enum spread_result result = spread_judge_trial(
+        &(struct spread_trial){.stage = request ? request->stage : REQUEST_REPLACED,
+                               .is_given_up = *version ? is_given_up(agent, tried) : has_failed,
+                               .is_in_place = !is_previous_back(agent, tried)});
     if (result == SPREAD_UNTRIED && agent->core.memory.step == STEP_RESTORE)
         return; /* the version is given up when that step begins */
     if (result == SPREAD_PASSED)
@@ -135,10 +155,11 @@ static void follow_passed_version(struct agent *agent, const json_t *outcome)
 
 void rolling_outcome_poll(struct agent *agent)
 {
-    const json_t *tried = plan_notes_get(&agent->upgrade->notes, TRIED);
-    const json_t *outcome = plan_notes_get(&agent->upgrade->notes, OUTCOME);
     if (!agent->turn.started || !agent->runtime)
         return;
+    note_installed_name(agent);
+    const json_t *tried = plan_notes_get(&agent->upgrade->notes, TRIED);
+    const json_t *outcome = plan_notes_get(&agent->upgrade->notes, OUTCOME);
     if (tried)
         follow_trial(agent, tried);
     else if (in_bool(outcome, "passed"))

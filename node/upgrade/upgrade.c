@@ -116,6 +116,7 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
         rolling_outcome_note_stop(agent);
     } else if (step == STEP_REINIT) {
         missed_switch_note_install(agent);
+        rolling_outcome_poll(agent);
     }
 }
 
