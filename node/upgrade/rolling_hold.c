@@ -177,8 +177,16 @@ bool rolling_hold_is_on(const struct agent *agent)
 
 /* --- the warning --- */
 
+/* Returns whether a typed request would get a turn before the plan's time, which needs a YES. */
+static bool can_try_here(const struct agent *agent)
+{
+    return !agent->core.plan.pending || agent->core.plan.voted_yes;
+}
+
 struct shell_line rolling_hold_build_override(const struct agent *agent)
 {
+    if (!can_try_here(agent))
+        return (struct shell_line){};
     const char *target = next_binary_get_target(agent);
     return *target ? SHELL_LINE("stagger", "reboot", "--to", target)
                    : SHELL_LINE("stagger", "reboot");
@@ -220,7 +228,9 @@ struct problem rolling_hold_make_problem(const struct agent *agent)
     problem_quote(&problem, QUOTE_VALIDATORS, errors);
     problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "upgrade", "status"),
                                           "see their errors, and wait for a fixed plan"));
-    problem_advise(&problem,
-                   advice_mention(rolling_hold_build_override(agent), "or try it all the same"));
+    problem_advise(
+        &problem, can_try_here(agent)
+                      ? advice_mention(rolling_hold_build_override(agent), "or try it all the same")
+                      : advice_say("or ask a validator that has voted YES to try it"));
     return problem;
 }

@@ -18,7 +18,8 @@ bool rolling_hold_is_on(const struct agent *agent);
 /* Returns the warning, with the validators that have undone the version, and their errors. */
 struct problem rolling_hold_make_problem(const struct agent *agent);
 
-/* Returns the command that tries the version here all the same. */
+/* Returns the command that tries the version here all the same. It is empty if that would get no
+ * turn. */
 struct shell_line rolling_hold_build_override(const struct agent *agent);
 
 /* Returns what a validator has last reported about the rolling upgrade's version. It can be this
