@@ -68,3 +68,14 @@ enum key_check_verdict key_judge_check(const struct key_check_facts *facts)
     return facts->has_hit && facts->hit_exits >= KEY_CHECK_EXITS_MAX ? KEY_CHECK_FOREIGN
                                                                      : KEY_CHECK_OPEN;
 }
+
+enum key_listen_verdict key_judge_listening(const struct key_check_facts *check,
+                                            const struct key_listen_facts *facts)
+{
+    const bool is_level = facts->peers_height > 0 ? facts->peers_height <= facts->height + 1
+                                                  : facts->still_ms >= KEY_LISTEN_STILL_MS;
+    if (!is_level)
+        return KEY_LISTEN_OPEN;
+    return check->is_state_known && facts->height <= check->last_height ? KEY_LISTEN_AWAITED
+                                                                        : KEY_LISTEN_CAUGHT_UP;
+}

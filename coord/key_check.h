@@ -20,7 +20,11 @@
  *   C3 no answer proves nothing. After KEY_CHECK_EXITS_MAX exits, a hit that nothing has placed
  *      counts as foreign: the operator can lift a bar, and nothing undoes a double signature.
  *   C4 if the log might not show a hit at all, an exit counts as an own hit only when the node is
- *      level with its peers, and has no other signature. The check can find nothing else then. */
+ *      level with its peers, and has no other signature. The check can find nothing else then.
+ *   C5 a node with a third of the power makes its check without catching up. So it first listens:
+ *      it runs with a signing state that lets it sign nothing, until it is level with its peers.
+ *      If it then has no block above its own state, the chain waits for it. Otherwise it makes the
+ *      check at its next start. */
 #ifndef STAGGER_COORD_KEY_CHECK_H
 #define STAGGER_COORD_KEY_CHECK_H
 
@@ -35,6 +39,8 @@
 #define KEY_CHECK_BLOCKS 8
 #define KEY_CHECK_AFTER_MS 60000
 #define KEY_CHECK_EXITS_MAX 3
+/* A node that gets no block from its peers for so long is level, if it does not tell their heights. */
+#define KEY_LISTEN_STILL_MS 30000
 /* A maintenance that a boot ends owes the check only after so long. An operator whose host does not
  * come back starts his spare. */
 #define KEY_CHECK_REBOOT_MS 300000
@@ -73,5 +79,21 @@ enum key_check_verdict {
 };
 
 enum key_check_verdict key_judge_check(const struct key_check_facts *facts);
+
+/* What a node shows while it listens (C5). */
+struct key_listen_facts {
+    uint64_t height;       /* of its latest block */
+    uint64_t peers_height; /* on which its peers vote; 0: not known */
+    int64_t still_ms;      /* without a new block, since it was last known to lack peers */
+};
+
+enum key_listen_verdict {
+    KEY_LISTEN_OPEN,
+    KEY_LISTEN_AWAITED,   /* the chain waits for this validator, so no check is owed */
+    KEY_LISTEN_CAUGHT_UP, /* the node has the blocks that its check needs */
+};
+
+enum key_listen_verdict key_judge_listening(const struct key_check_facts *check,
+                                            const struct key_listen_facts *facts);
 
 #endif

@@ -372,6 +372,7 @@ add_library(stagger_node STATIC
     guard/key.c
     guard/key_blind.c
     guard/key_check.c
+    guard/key_listen.c
     guard/key_note.c
     guard/key_process.c
     guard/key_reading.c

@@ -542,6 +542,16 @@ static const char *recall_or_read_config(const char *home)
     return config.text;
 }
 
+/* Like node_config_copy_value(), but it looks past the signing state that the agent has set. */
+static bool copy_operators_value(const char *text, const char *key,
+                                 char value[NODE_CONFIG_VALUE_MAX])
+{
+    const char *found = node_config_find(text, key);
+    const size_t length = strlen(NODE_OPTIONS_AGENTS_STATE);
+    const bool is_agents = found && strncmp(found, NODE_OPTIONS_AGENTS_STATE, length) == 0;
+    return node_config_copy_value(is_agents ? found + length : text, key, value);
+}
+
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
 {
     size_t i = find_name(key);
@@ -550,7 +560,7 @@ bool node_options_find_value(const char *home, const char *key, char value[NODE_
     pthread_mutex_lock(&running.lock);
     const char *text = recall_or_read_config(home);
     bool is_found =
-        node_config_copy_value(text, key, value) ||
+        copy_operators_value(text, key, value) ||
         (i < NAMES && names[i].other && node_config_copy_value(text, names[i].other, value));
     pthread_mutex_unlock(&running.lock);
     return is_found;

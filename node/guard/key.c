@@ -259,7 +259,10 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
         key->has_seen_file_rise = true;
         key->is_path_new = false;
     }
-    key_take_reading(&key->history, reading);
+    struct key_reading taken = *reading;
+    if (taken.node == KEY_NODE_VOTING && key_is_node_listening(agent))
+        taken.node = KEY_NODE_SYNCING;
+    key_take_reading(&key->history, &taken);
     key_follow_joining(agent);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "coord/stop.h"
 #include "node/guard/key_internal.h"
 #include "node/home/places.h"
 #include "node/home/signer_check.h"
@@ -56,19 +55,6 @@ static bool check_means(const struct agent *agent, struct fault *cause, struct f
     return false;
 }
 
-/* Checks that the node would catch up before its look. With a third of the power CometBFT skips
- * that, so the look ends at the node's own last signature, whatever a spare has signed since. */
-static bool check_catching_up(const struct agent *agent, struct fault *cause)
-{
-    if (!agent_is_ready(agent) || agent_is_follower(agent) || !agent_in_set(agent))
-        return true;
-    const struct view *view = agent_view(agent);
-    const struct stop_powers powers = {.own = view_validator(view, agent->core.self)->power,
-                                       .total = view_pulse(view, view_head(view))->members_weight};
-    return !stop_weigh_powers(powers).has[STOP_ALWAYS_NEEDED] ||
-           fault_set(cause, "it has a third of the voting power, and so votes without catching up");
-}
-
 bool guard_will_node_check_key(const struct agent *agent)
 {
     struct fault cause, remedy;
@@ -98,8 +84,11 @@ bool guard_would_start_unchecked(const struct agent *agent, struct fault *why)
     bool is_watched = sight.sees_new_blocks || sight.has_recent_block || sight.is_unasked;
     bool never_could =
         runtime_driver(agent->settings)->runs_commands && !key_can_judge_check(agent);
-    if (!key_is_check_due(agent) || is_watched || never_could || guard_awaits_key_release(agent) ||
-        (check_means(agent, &cause, &remedy) && !*cause.text && check_catching_up(agent, &cause)))
+    if (!key_is_check_due(agent) || is_watched || never_could || guard_awaits_key_release(agent))
+        return false;
+    if (check_means(agent, &cause, &remedy) && !*cause.text &&
+        (!agent->guard.key.check.debt.listens_first ||
+         signer_check_can_listen(place_home(agent->settings), &cause)))
         return false;
     (void)fault_set(why, "the node cannot look for a spare before it signs, since %.250s",
                     cause.text);

@@ -63,7 +63,8 @@ static void incur_check(struct agent *agent)
     key->check.debt = (struct key_check_debt){
         .exited_at = exited_at,
         .due = instant_after(exited_at, KEY_CHECK_AFTER_BLOCKS * pace_measure(agent).busy_ms),
-        .due_height = last > 0 ? last + KEY_CHECK_AFTER_BLOCKS : 0};
+        .due_height = last > 0 ? last + KEY_CHECK_AFTER_BLOCKS : 0,
+        .listens_first = key_must_listen_first(agent)};
     key_save_record(agent);
 }
 
@@ -155,8 +156,15 @@ static void arm_check(struct agent *agent)
     }
 }
 
+static bool is_listening_due(const struct agent *agent)
+{
+    return agent->guard.key.check.debt.listens_first && key_is_check_due(agent);
+}
+
 void key_keep_check_setting(struct agent *agent)
 {
+    if (key_keep_listening_setting(agent, is_listening_due(agent) && !is_kept_down(agent), false))
+        return;
     if (!guard_owes_key_check(agent) || is_kept_down(agent))
         remove_setting(agent);
     else if (key_is_check_due(agent))
@@ -221,7 +229,7 @@ void key_follow_joining(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
     const struct vitals_run *run = &agent->vitals.run;
-    if (!guard_owes_key_check(agent) || !has_node_shown_key(agent))
+    if (!guard_owes_key_check(agent) || !has_node_shown_key(agent) || key_is_node_listening(agent))
         return;
     if (run->answer.is_catching_up)
         check->in_sync = (struct key_check_sync){};
@@ -305,8 +313,8 @@ static bool needs_further_start(const struct key_check *check)
 }
 
 /* Notes how far the node had signed at its own hit, where no signing state leaves such notes. A
- * node with a third of the power makes its check without catching up. It then takes a spare's
- * blocks one by one, and only that note shows that their signatures are not its own. */
+ * node whose first peer was stuck takes a spare's blocks later, and only that note shows that their
+ * signatures are not its own. */
 static void note_own_hit(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
@@ -324,6 +332,32 @@ static void note_own_hit(struct agent *agent)
                                   .until_ms = hit_ms,
                                   .clock_offset_ms = agent_now().ms - now_ms};
     key_restore_note(&key->history, note, now_ms);
+}
+
+static void say_no_spare_found(struct agent *agent)
+{
+    agent_say(agent, LEVEL_INFO,
+              "the node has found no spare's signature, and starts again without that check");
+}
+
+/* Lets a node that listens vote again, once it has shown enough or nothing is owed any more. */
+static void follow_listening_node(struct agent *agent)
+{
+    if (is_listening_due(agent)) {
+        gather_facts(agent);
+        const enum key_listen_verdict verdict = key_judge_listening_node(agent);
+        if (verdict == KEY_LISTEN_OPEN)
+            return;
+        if (verdict == KEY_LISTEN_AWAITED) {
+            say_no_spare_found(agent);
+            guard_end_key_check(agent);
+        } else {
+            agent->guard.key.check.debt.listens_first = false;
+            key_save_record(agent);
+        }
+    }
+    if (agent->node.step == STEP_NONE && !owner_is_restarting(&agent->owner))
+        restart_now(agent);
 }
 
 static void judge_check(struct agent *agent)
@@ -347,8 +381,7 @@ static void judge_check(struct agent *agent)
             (struct key_signature){.point.height = check->facts.hit_height, .time = agent_now()});
         break;
     case KEY_CHECK_OWN:
-        agent_say(agent, LEVEL_INFO,
-                  "the node has found no spare's signature, and starts again without that check");
+        say_no_spare_found(agent);
         note_own_hit(agent);
         guard_end_key_check(agent);
         remove_setting(agent);
@@ -373,6 +406,8 @@ void key_poll_check(struct agent *agent)
         guard_end_key_check(agent);
     else if (agent_is_in_maintenance(agent))
         guard_follow_maintenance(agent);
+    else if (key_is_node_listening(agent) && !guard_signs_elsewhere(agent))
+        follow_listening_node(agent);
     else if (guard_owes_key_check(agent) && !guard_signs_elsewhere(agent) &&
              is_exit_explained(agent))
         judge_check(agent);
@@ -386,6 +421,10 @@ void key_prepare_check(struct agent *agent)
     if (check->facts.has_joined || key_scan_shows_no_signer(key->scan))
         guard_end_key_check(agent);
     check->in_sync = (struct key_check_sync){};
+    if (key_keep_listening_setting(agent, is_listening_due(agent), true)) {
+        agent_say(agent, LEVEL_INFO, "the node catches up without voting, to look for a spare");
+        return;
+    }
     if (!key_is_check_due(agent)) {
         check->is_removed = false; /* restored settings can have it */
         remove_setting(agent);

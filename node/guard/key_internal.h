@@ -53,6 +53,17 @@ void key_take_check_answer(struct agent *agent, const struct key_reading *readin
 /* Looks whether the node has joined consensus. */
 void key_follow_joining(struct agent *agent);
 
+/* --- key_listen.c --- */
+
+/* Returns whether the node would make its check without catching up, by its latest known power. */
+bool key_must_listen_first(const struct agent *agent);
+/* Returns whether a process of the node runs that can sign nothing. */
+bool key_is_node_listening(const struct agent *agent);
+/* Adds or removes the setting that makes it so. Returns whether that is wanted and in place. */
+bool key_keep_listening_setting(struct agent *agent, bool is_wanted, bool is_start);
+/* Judges a node that listens. The facts of the check have to be current. */
+enum key_listen_verdict key_judge_listening_node(struct agent *agent);
+
 /* --- key_blind.c --- */
 
 /* Returns whether the agent knows the node's home, and sees its exits. Otherwise it could not take

@@ -52,6 +52,7 @@ void key_save_record(struct agent *agent)
     json_set(object, "check_due_ms", json_integer(key->check.debt.due.ms));
     json_set(object, "check_due_height", json_number(key->check.debt.due_height));
     json_set(object, "check_exit_ms", json_integer(key->check.debt.exited_at.ms));
+    json_set(object, "check_listens", json_boolean(key->check.debt.listens_first));
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
 }
 
@@ -70,7 +71,8 @@ void key_load_record(struct agent *agent)
     key->check.debt =
         (struct key_check_debt){.due = {in_number(kept, "check_due_ms")},
                                 .due_height = (uint64_t)in_number(kept, "check_due_height"),
-                                .exited_at = {in_number(kept, "check_exit_ms")}};
+                                .exited_at = {in_number(kept, "check_exit_ms")},
+                                .listens_first = in_bool(kept, "check_listens")};
     if (key->check.debt.exited_at.ms == 0) /* release 0.8.0 has not stored it */
         key->check.debt.exited_at = key->check.debt.due;
     seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));

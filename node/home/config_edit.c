@@ -58,28 +58,44 @@ static bool sync_parent_folder(const char *path)
     return fd >= 0 && fsync(fd) == 0;
 }
 
+/* Puts this text at `path`, with the owner and mode of the file `like`. errno tells of a failure. */
+static bool put_file(const char *path, const char *like, const char *text, size_t size)
+{
+    char draft[PATH_MAX + sizeof DRAFT];
+    struct stat about;
+    snprintf(draft, sizeof draft, "%s" DRAFT, path);
+    bool good = disk_allows(like, W_OK) && stat(like, &about) == 0 &&
+                write_draft(draft, &about, text, size) && rename(draft, path) == 0 &&
+                sync_parent_folder(path);
+    int why = errno;
+    if (!good)
+        (void)unlink(draft);
+    errno = why;
+    return good;
+}
+
 bool config_file_replace(const struct config_file *file, size_t from, size_t to, const char *text,
                          struct fault *fault)
 {
-    char draft[PATH_MAX + sizeof DRAFT], *all = NULL;
-    struct stat about;
+    char *all = NULL;
     size_t size;
     FILE *out = open_memstream(&all, &size);
-    snprintf(draft, sizeof draft, "%s" DRAFT, file->path);
     if (!out)
         return set_write_fault(file->path, fault);
     (void)fwrite(file->text, 1, from, out);
     (void)fputs(text, out);
     (void)fwrite(file->text + to, 1, file->size - to, out);
-    bool good = fclose(out) == 0 && disk_allows(file->path, W_OK) &&
-                stat(file->path, &about) == 0 && write_draft(draft, &about, all, size) &&
-                rename(draft, file->path) == 0 && sync_parent_folder(file->path);
+    bool good = fclose(out) == 0 && put_file(file->path, file->path, all, size);
     int why = errno;
-    if (!good)
-        (void)unlink(draft);
     free(all);
     errno = why;
     return good || set_write_fault(file->path, fault);
+}
+
+bool config_file_write_like(const struct config_file *like, const char *path, const char *text,
+                            struct fault *fault)
+{
+    return put_file(path, like->path, text, strlen(text)) || set_write_fault(path, fault);
 }
 
 bool config_file_check_writable(const struct config_file *file, struct fault *fault)

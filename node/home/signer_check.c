@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "node/base/node_options.h"
 #include "node/home/config_edit.h"
@@ -12,6 +13,8 @@
 #define KEY "double_sign_check_height"
 #define TABLE "consensus"
 #define MARK NODE_OPTIONS_AGENTS_CHECK
+#define STATE_KEY "priv_validator_state_file"
+#define STATE_MARK NODE_OPTIONS_AGENTS_STATE
 #define LEAST_BLOCKS 2 /* most releases read one block less than the value says */
 
 static size_t find_line_start(const char *text, const char *at)
@@ -22,13 +25,14 @@ static size_t find_line_start(const char *text, const char *at)
 }
 
 /* The key keeps its spelling, so the line stays valid for whichever fork of CometBFT reads it. */
-static bool replace_value(const struct config_file *file, const char *value, struct fault *fault)
+static bool replace_value(const struct config_file *file, const char *value, const char *mark,
+                          struct fault *fault)
 {
     size_t line = find_line_start(file->text, value), from = (size_t)(value - file->text);
-    size_t end = from + strcspn(value, "\r\n"), room = sizeof MARK + 1 + end - line;
+    size_t end = from + strcspn(value, "\r\n"), room = strlen(mark) + 2 + end - line;
     char *text = malloc(room);
     assert(text);
-    (void)snprintf(text, room, MARK " %.*s", (int)(end - line), file->text + line);
+    (void)snprintf(text, room, "%s %.*s", mark, (int)(end - line), file->text + line);
     bool good = config_file_replace(file, from, end, text, fault);
     free(text);
     return good;
@@ -112,18 +116,24 @@ bool signer_check_set(const char *home, struct fault *fault)
     if (good && !value)
         good = add_line(&file, fault);
     else if (good && !is_enough(value))
-        good = replace_value(&file, value, fault);
+        good = replace_value(&file, value, MARK, fault);
     free(file.text);
     return good;
 }
 
-bool signer_check_remove(const char *home, struct fault *fault)
+static bool is_marked(const char *value, const char *mark)
+{
+    return value && strncmp(value, mark, strlen(mark)) == 0;
+}
+
+/* Puts the operator's line back, if the value of this key is the agent's. */
+static bool restore_line(const char *home, const char *key, const char *mark, struct fault *fault)
 {
     struct config_file file;
     bool good = true, is_read = config_file_read(home, "config.toml", &file, NULL);
-    const char *value = is_read ? node_config_find(file.text, TABLE "." KEY) : NULL;
-    if (value && strncmp(value, MARK, strlen(MARK)) == 0) {
-        const char *rest = value + strlen(MARK); /* a blank, or the end of an added line */
+    const char *value = is_read ? node_config_find(file.text, key) : NULL;
+    if (is_marked(value, mark)) {
+        const char *rest = value + strlen(mark); /* a blank, or the end of an added line */
         size_t to = (size_t)(rest - file.text) + (*rest != '\0');
         good = config_file_replace(&file, find_line_start(file.text, value), to, "", fault);
     }
@@ -131,8 +141,72 @@ bool signer_check_remove(const char *home, struct fault *fault)
     return good;
 }
 
+bool signer_check_remove(const char *home, struct fault *fault)
+{
+    return restore_line(home, TABLE "." KEY, MARK, fault);
+}
+
+/* --- a node that only listens --- */
+
+static const char *find_listening_state(const char *home, char path[PATH_MAX])
+{
+    (void)snprintf(path, PATH_MAX, "%s/" NODE_OPTIONS_LISTENING_FILE, home);
+    return path;
+}
+
+/* CometBFT signs nothing below the height in its state, and writes that file only when it signs. */
+static bool write_listening_state(const char *home, const struct config_file *config,
+                                  struct fault *fault)
+{
+    static const char state[] =
+        "{\"height\": \"9000000000000000000\", \"round\": 0, \"step\": 0}\n";
+    char path[PATH_MAX];
+    return config_file_write_like(config, find_listening_state(home, path), state, fault);
+}
+
+bool signer_check_can_listen(const char *home, struct fault *cause)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    return !node_options_find_override(home, STATE_KEY, value) ||
+           fault_set(cause,
+                     "it has a third of the voting power, and a flag or variable of the node "
+                     "sets " STATE_KEY);
+}
+
+bool signer_check_is_listening(const char *home)
+{
+    struct config_file file;
+    const bool is_set = config_file_read(home, "config.toml", &file, NULL) &&
+                        is_marked(node_config_find(file.text, STATE_KEY), STATE_MARK);
+    free(file.text);
+    return is_set;
+}
+
+bool signer_check_set_listening(const char *home, struct fault *fault)
+{
+    struct config_file file;
+    bool good = config_file_read(home, "config.toml", &file, fault) &&
+                signer_check_can_listen(home, fault) && write_listening_state(home, &file, fault);
+    const char *value = good ? node_config_find(file.text, STATE_KEY) : NULL;
+    if (good && !value)
+        good = config_file_replace(&file, 0, 0, STATE_KEY " = " STATE_MARK "\n", fault);
+    else if (good && !is_marked(value, STATE_MARK))
+        good = replace_value(&file, value, STATE_MARK, fault);
+    free(file.text);
+    return good;
+}
+
+bool signer_check_remove_listening(const char *home, struct fault *fault)
+{
+    char path[PATH_MAX];
+    if (!restore_line(home, STATE_KEY, STATE_MARK, fault))
+        return false;
+    (void)unlink(find_listening_state(home, path));
+    return true;
+}
+
 const char *signer_check_find_original_line(const char *line)
 {
-    const char *mark = strstr(line, MARK);
-    return mark ? mark + strlen(MARK) : line;
+    const char *mark = strstr(line, NODE_OPTIONS_MARK);
+    return mark ? mark + strlen(NODE_OPTIONS_MARK) : line;
 }

@@ -29,8 +29,14 @@ MUST_CHECK bool signer_check_set(const char *home, struct fault *fault);
 /* Undoes signer_check_set(). Does nothing if the file has no line of the agent's. */
 MUST_CHECK bool signer_check_remove(const char *home, struct fault *fault);
 
-/* Returns the operator's own line within one that signer_check_set() has written, and else
- * `line`. */
+/* These make the node listen from its next start on: it takes blocks, and signs nothing. They change
+ * priv_validator_state_file in the same way, to a file that has a height beyond all blocks. */
+MUST_CHECK bool signer_check_can_listen(const char *home, struct fault *cause);
+MUST_CHECK bool signer_check_set_listening(const char *home, struct fault *fault);
+MUST_CHECK bool signer_check_remove_listening(const char *home, struct fault *fault);
+bool signer_check_is_listening(const char *home);
+
+/* Returns the operator's own line within one that these functions have written, and else `line`. */
 const char *signer_check_find_original_line(const char *line);
 
 #endif

@@ -142,6 +142,7 @@ struct key_check_debt {
     struct instant due;  /* 0: none is owed */
     uint64_t due_height; /* 0: the node's last height is not known */
     struct instant exited_at;
+    bool listens_first; /* the node has yet to catch up without voting */
 };
 
 /* The first answer of a run of the node that does not catch up. */
@@ -167,11 +168,19 @@ struct key_check {
     int64_t asks_since_ms; /* only later questions show where the node has made its check */
 };
 
+/* A node that catches up without voting (guard/key_listen.c). */
+struct key_listening {
+    bool is_removed;     /* config.toml is known not to have the agent's setting */
+    uint64_t voting_run; /* which had answered before that was written */
+    struct key_check_sync still;
+};
+
 /* Whether the node's key signs elsewhere (coord/key_history.h). */
 struct guard_key {
     /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
     struct key_check check;
+    struct key_listening listening;
     bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
     bool is_unused_file_accepted; /* by `unpause`, until the signing state rises again */
     bool is_unsaved;

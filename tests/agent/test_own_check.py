@@ -19,6 +19,7 @@ from tests.support.spare import STATE, read_signed_height
 
 AFTER_BLOCKS = 12
 LATE_S = 360
+LISTENING = "config/stagger-signs-nothing.json"
 SETTING = "double_sign_check_height = 8"
 
 setUpModule = second_signer.setUpModule
@@ -324,6 +325,92 @@ class QuietLog(Case):
             )
         self.write_peers("all", *map(self.read_node_id, (1, 2)))
         self.world.until(lambda: self.world.head(1) > head + 3, "the chain continues")
+
+
+class ThirdOfPower(Case):
+    """Its node would make the check without catching up, so it listens first."""
+
+    validators = 3
+
+    def connect(self):
+        self.write_peers("all", *map(self.read_node_id, (1, 2)))
+
+    def is_set_to_listen(self):
+        return LISTENING in self.config.read_text()
+
+    def start_listening_without_peers(self):
+        self.pause()
+        self.world.until(self.is_check_due, "the clock counts ten blocks")
+        self.assertEqual(self.config.read_text(), self.original)
+        self.cut_off()
+        self.start_again(self.unpause)
+        self.assertTrue(self.is_set_to_listen())
+
+    def start_again(self, cause):
+        """It awaits no blocks, since the chain can have halted."""
+        starts = self.count_starts()
+        cause()
+        self.world.until(
+            lambda: self.count_starts() > starts and self.does_node_answer(), "the node starts"
+        )
+
+    def expect_return(self, starts):
+        self.await_signing()
+        self.await_original_settings()
+        self.assertEqual(self.count_starts(), starts)
+        self.assertFalse((self.home / LISTENING).exists())
+
+    def test_the_node_signs_nothing_next_to_a_spare_without_its_agent(self):
+        self.hand_over_to_spare()
+        signed = read_signed_height(self.home)
+        self.cut_off()
+        for cause in (self.unpause, self.restart_node, self.kill_node, self.boot):
+            self.await_next_start(cause)
+            self.assertTrue(self.is_set_to_listen())
+        self.agent.kill()
+        self.connect()
+        self.net.next_blocks(AFTER_BLOCKS, 1)
+        self.assertEqual(read_signed_height(self.home), signed)
+        self.agent.start()
+        self.await_alarm("`stagger unpause --force`")
+        self.await_original_settings()
+        self.assert_stays_down(self.count_starts())
+        self.assertEqual(read_signed_height(self.home), signed)
+
+    def test_a_chain_that_waits_gets_it_back_with_one_restart(self):
+        self.start_listening_without_peers()
+        starts = self.count_starts()
+        self.connect()
+        self.expect_return(starts + 1)
+
+    def test_no_time_without_peers_ends_the_listening(self):
+        self.start_listening_without_peers()
+        starts, began = self.count_starts(), time.monotonic()
+        self.world.until(lambda: time.monotonic() - began > 45, "the node stays alone")
+        self.assertEqual((self.count_starts(), self.is_set_to_listen()), (starts, True))
+
+    def test_a_new_agent_restarts_a_node_that_listens(self):
+        self.start_listening_without_peers()
+        starts = self.count_starts()
+        self.agent.kill()
+        self.connect()
+        self.agent.start()
+        self.expect_return(starts + 1)
+
+    def test_force_ends_the_listening(self):
+        self.start_listening_without_peers()
+        self.start_again(lambda: self.unpause("--force"))
+        self.assertFalse(self.is_set_to_listen())
+        self.connect()
+        self.expect_return(self.count_starts())
+
+    def test_a_node_that_has_started_before_it_was_due_is_not_restarted(self):
+        self.pause()
+        self.cut_off()
+        self.start_again(self.unpause)
+        self.world.until(self.is_set_to_listen, "the look is due")
+        self.connect()
+        self.expect_return(self.count_starts())
 
 
 class FailingStatus(Case):

@@ -108,9 +108,38 @@ static void without_a_log_only_a_node_that_is_level_has_found_itself(void **stat
     EXPECT(KEY_CHECK_OPEN, .might_hide_hit = true, .shown.height = FAR, .peers_height = FAR + 1);
 }
 
+static enum key_listen_verdict judge_listening(bool is_state_known, struct key_listen_facts facts)
+{
+    const struct key_check_facts check = {.is_state_known = is_state_known, .last_height = 100};
+    return key_judge_listening(&check, &facts);
+}
+
+static void a_node_listens_until_it_is_level_with_its_peers(void **state)
+{
+    static const struct {
+        bool is_state_known;
+        struct key_listen_facts facts;
+        enum key_listen_verdict verdict;
+    } cases[] = {
+        {true, {100, 101, 0}, KEY_LISTEN_AWAITED},
+        {true, {99, 100, 0}, KEY_LISTEN_AWAITED},
+        {true, {100, 102, 0}, KEY_LISTEN_OPEN},
+        {true, {100, 102, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN},
+        {true, {100, 0, KEY_LISTEN_STILL_MS - 1}, KEY_LISTEN_OPEN},
+        {true, {100, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_AWAITED},
+        {true, {101, 102, 0}, KEY_LISTEN_CAUGHT_UP},
+        {false, {100, 101, 0}, KEY_LISTEN_CAUGHT_UP},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+        assert_int_equal(judge_listening(cases[i].is_state_known, cases[i].facts),
+                         cases[i].verdict);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_node_listens_until_it_is_level_with_its_peers),
         cmocka_unit_test(only_a_hit_above_the_state_bars_the_key),
         cmocka_unit_test(only_consensus_or_a_source_ends_a_check_without_a_hit),
         cmocka_unit_test(the_nodes_blocks_place_a_hit_that_the_log_does_not),

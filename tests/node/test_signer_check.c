@@ -16,6 +16,7 @@
 #include "node/base/node_options.h"
 #include "node/base/reason.h"
 #include "node/home/config_edit.h"
+#include "node/home/places.h"
 #include "node/home/signer_check.h"
 #include "tests/node/lines.h"
 
@@ -163,6 +164,33 @@ static void each_logger_shows_the_hit(void **state)
     assert_false(reason_read_found_signature(read_line("INF committed state height=51"), &height));
 }
 
+static void a_node_that_listens_keeps_its_own_state_for_the_agent(void **state)
+{
+    static const char *const configs[][2] = {
+        {"priv_validator_state_file = \"data/mine.json\"\r\n[rpc]\r\n", "/data/mine.json"},
+        {"  priv-validator-state-file='mine.json' # mine", "/mine.json"},
+        {"moniker = \"x\"\n[rpc]\n", "/data/priv_validator_state.json"},
+    };
+    char value[NODE_CONFIG_VALUE_MAX], path[PLACE_MAX], blocker[PATH_MAX];
+    (void)state;
+    (void)snprintf(blocker, sizeof blocker, "%s/" NODE_OPTIONS_LISTENING_FILE, home);
+    for (size_t i = 0; i < sizeof configs / sizeof *configs; i++) {
+        write_config(configs[i][0]);
+        assert_true(signer_check_set_listening(home, NULL));
+        assert_true(signer_check_set_listening(home, NULL));
+        assert_true(signer_check_is_listening(home));
+        assert_true(node_config_value(home, "priv_validator_state_file", value));
+        assert_string_equal(value, NODE_OPTIONS_LISTENING_FILE);
+        assert_int_equal(access(blocker, R_OK), 0);
+        place_signed(home, path);
+        assert_string_equal(path + strlen(home), configs[i][1]);
+        assert_true(signer_check_remove_listening(home, NULL));
+        assert_false(signer_check_is_listening(home));
+        assert_int_equal(access(blocker, F_OK), -1);
+        expect_config(configs[i][0]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +199,7 @@ int main(void)
         cmocka_unit_test(no_table_is_defined_twice),
         cmocka_unit_test(a_users_own_file_is_changed_in_any_group_and_a_strangers_in_none),
         cmocka_unit_test(a_node_that_does_not_catch_up_first_cannot_look),
+        cmocka_unit_test(a_node_that_listens_keeps_its_own_state_for_the_agent),
         cmocka_unit_test(each_logger_shows_the_hit),
     };
     return cmocka_run_group_tests(tests, create_home, remove_home);

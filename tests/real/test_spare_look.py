@@ -225,7 +225,6 @@ def test_a_chain_that_waits_gets_its_validator_back(image, kind):
             PATIENCE_S,
             1,
         )
-        host.await_status(lambda status: status["runtime"]["start_unchecked"], "its look is blind")
         began = time.monotonic()
         host.shell("stagger unpause")
         host.await_blocks(1)
@@ -237,25 +236,25 @@ def test_a_chain_that_waits_gets_its_validator_back(image, kind):
 
 @pytest.mark.parametrize("kind", HOSTS)
 def test_a_validator_with_a_third_of_the_power_is_kept_from_its_spare(image, kind):
-    """Its node does not wait to catch up, so the look can miss the spare. The agent finds it."""
+    """Its node does not wait to catch up before its check, so it listens first."""
     with boot_host(image, "a third") as host:
         host.set_up(kind)
         host.pause()
         host.start_spare()
         host.shell(CUT_OFF)
-        host.shell("stagger unpause")
-        poll(
-            lambda: "has found no spare's signature" in host.shell("journalctl -u stagger"),
-            "the node finds its own signature",
-            PATIENCE_S,
-            1,
-        )
-        host.await_blocks(4)
-        poll(lambda: host.read_height(OWN_PORT), "the node answers", PATIENCE_S, 1)
-        host.connect_node()
+        state, config = host.read(STATE), host.read(CONFIG)
+        host.await_next_start("stagger unpause")
+        host.await_next_start(f"kill -9 {host.find_node()}")
+        with host.freeze_agent():  # so that no kill can come before a vote
+            head = host.read_height()
+            host.connect_node()
+            poll(lambda: (host.read_height(OWN_PORT) or 0) > head + 2, "it catches up", 80, 0.5)
+            assert host.read(STATE) == state
         host.await_verdict("CRITICAL.*elsewhere", PATIENCE_S)
+        poll(lambda: host.read(CONFIG) == config, "the setting is gone", PATIENCE_S, 1)
         host.await_blocks(4)
-        assert host.find_node() == 0
+        assert (host.find_node(), host.read(STATE)) == (0, state)
+        assert not host.is_tombstoned()
 
 
 def test_the_advice_leads_out_of_a_refused_pause(image):

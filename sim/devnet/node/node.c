@@ -234,6 +234,14 @@ static void note_data(struct node *node, int64_t height)
         log_error("%s", fault.text);
 }
 
+static bool sign_ballot(struct node *node, struct devnet_ballot *ballot,
+                        uint8_t signature[ED25519_SIGNATURE_SIZE], struct fault *fault)
+{
+    if (ballot->height < node->check.lowest_vote)
+        return fault_set(fault, "failed signing vote: height regression");
+    return devnet_signer_sign(&node->signer, ballot, signature, fault);
+}
+
 /* Signs a block that the chain has long committed, as a node does that lags. No one gets it. */
 static void sign_old_block(struct node *node, const struct stored_block *block)
 {
@@ -243,7 +251,7 @@ static void sign_old_block(struct node *node, const struct stored_block *block)
                                    .height = block->header.height,
                                    .id = block->id,
                                    .time = now_stamp()};
-    if (!devnet_signer_sign(&node->signer, &ballot, signature, &fault))
+    if (!sign_ballot(node, &ballot, signature, &fault))
         log_error("%s", fault.text);
 }
 
@@ -452,7 +460,7 @@ static void vote(struct node *node, const struct devnet_propose *propose)
         .id = propose->id,
         .time = choose_vote_time(node, propose),
     };
-    if (!devnet_signer_sign(&node->signer, &ballot, frame.vote.signature, &fault) ||
+    if (!sign_ballot(node, &ballot, frame.vote.signature, &fault) ||
         !note_vote(node, &ballot, &fault)) {
         log_error("%s", fault.text);
         return;

@@ -1,14 +1,31 @@
 #include "sim/devnet/node/signer_check.h"
 
+#include <jansson.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/input.h"
 #include "proto/base/node_config.h"
 
+static int64_t read_named_state(const char *home)
+{
+    char name[NODE_CONFIG_VALUE_MAX], path[PATH_MAX + NODE_CONFIG_VALUE_MAX];
+    if (!node_config_value(home, "priv_validator_state_file", name))
+        return 0;
+    (void)snprintf(path, sizeof path, "%s/%s", *name == '/' ? "" : home, name);
+    json_t *state = json_load_file(path, 0, NULL);
+    const char *height = json_string_value(json_object_get(state, "height"));
+    const int64_t found = height ? strtoll(height, NULL, 10) : 0;
+    json_decref(state);
+    return found;
+}
+
 struct node_signer_check node_signer_check_read(const char *home)
 {
     char value[NODE_CONFIG_VALUE_MAX];
-    struct node_signer_check check = {.blocks = 0};
+    struct node_signer_check check = {.lowest_vote = read_named_state(home)};
     if (!node_config_value(home, "consensus.double_sign_check_height", value) ||
         !input_whole(value, &check.blocks))
         check.blocks = 0;

@@ -11,6 +11,9 @@
 struct node_signer_check {
     uint64_t blocks;
     bool is_quiet; /* log_level hides the line with the height */
+    /* The height in the file that priv_validator_state_file names. The node signs nothing below it,
+     * although it keeps its own state at the usual path. */
+    int64_t lowest_vote;
 };
 
 struct node_signer_check node_signer_check_read(const char *home);
