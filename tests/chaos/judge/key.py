@@ -11,19 +11,22 @@ SEEN_BLOCKS = 4  # of the spare: a power cut can explain one, and the latest is 
 NOTICED_BLOCKS = 10
 
 
+BAR_CODES = ("key-elsewhere", "key-was-elsewhere")
+ALARM_CODES = (*BAR_CODES, "spare-silent")  # the last is an outage, which outlasts the bar
+
+
 def count_signed(history: History, shift: Period, until: float) -> int:
     return sum(block.signed for block in history.find_blocks(shift.since, min(shift.until, until)))
 
 
-def is_alarmed(history: History, status: Status) -> bool:
+def is_alarmed(history: History, status: Status, codes: tuple[str, ...] = ALARM_CODES) -> bool:
     """A spare pages no one in a maintenance while the node is down, but it has to be named."""
     run = history.find_run(status.at)
     is_planned = status.answer.get("errand") == "maintenance" and not (
         run and run.serves_at < status.at - SEEN_S
     )
     return any(
-        (is_planned or concern["level"] == "critical")
-        and concern.get("code") in ("key-elsewhere", "key-was-elsewhere", "spare-silent")
+        (is_planned or concern["level"] == "critical") and concern.get("code") in codes
         for concern in status.answer["concerns"]
     )
 
@@ -66,7 +69,9 @@ def list_boots_next_to_spare(history: History) -> Violations:
     has released the key or started the node since."""
     for run in (run for run in history.runs if is_barrable_boot(history, run)):
         alarms = [
-            one.at for one in history.statuses if one.at < run.at and is_alarmed(history, one)
+            one.at
+            for one in history.statuses
+            if one.at < run.at and is_alarmed(history, one, BAR_CODES)
         ]
         if not alarms or any(
             one.by == Actor.OPERATOR and alarms[-1] <= one.at < run.at for one in history.runs
@@ -142,7 +147,7 @@ def check_key_watched(history: History) -> Violations:
         alarms = [
             status.at
             for status in history.statuses
-            if status.at < run.at and is_alarmed(history, status)
+            if status.at < run.at and is_alarmed(history, status, BAR_CODES)
         ]
         if alarms and not any(
             command.ended_at >= alarms[-1] - 1
