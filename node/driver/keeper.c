@@ -84,8 +84,9 @@ static void on_policy_set(void *owner, const struct docker_reply *reply)
 
 void keeper_set_policy(struct keeper *keeper, const char *policy)
 {
-    if (!keeper->docker || keeper->call)
+    if (!keeper->docker || !keeper->facts.is_known)
         return;
+    docker_cancel(&keeper->call); /* looks can follow each other without a gap */
     const struct docker_request request = {.method = "POST",
                                            .body = docker_body_restart(policy),
                                            .owner = keeper,

@@ -39,8 +39,8 @@ void keeper_look(struct keeper *keeper);
 void keeper_forget(struct keeper *keeper);
 const struct keeper_facts *keeper_get_facts(const struct keeper *keeper);
 
-/* Begins to change the container's restart policy, unless something is in progress. A look
- * follows. */
+/* Begins to change the container's restart policy, unless the facts are not known, as during a
+ * change. It replaces a look that is in progress, and a new one follows. */
 void keeper_set_policy(struct keeper *keeper, const char *policy);
 
 #endif

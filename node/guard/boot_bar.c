@@ -189,7 +189,7 @@ static void keep_policy(struct agent *agent)
     bool is_free = agent->node.step == STEP_NONE || bar->is_up;
     if (is_free && was_watching && keeper_get_facts(bar->keeper)->is_known)
         change_policy(agent, must_be_off);
-    watch_container(agent, was_watching); /* afterwards, as no change can begin during a look */
+    watch_container(agent, was_watching);
 }
 
 /* --- for the agent --- */

@@ -62,11 +62,11 @@ void __wrap_keeper_look(ANY)
     world.is_engine_busy = true;
 }
 
-/* As with the real keeper, no change begins during a look. */
+/* As with the real keeper, no change begins during another. */
 void __wrap_keeper_set_policy(ANY, const char *policy);
 void __wrap_keeper_set_policy(ANY, const char *policy)
 {
-    if (world.is_engine_busy)
+    if (!world.facts.is_known)
         return;
     if (world.does_engine_refuse)
         (void)fault_set(&world.facts.trouble, "refused");
