@@ -48,8 +48,11 @@ static bool set_target(struct runtime *runtime, const char *target, bool keeps_p
                          "\"%.40s\" is not a target; expected the name of an upgrade or an image: "
                          "one line of at most %d bytes",
                          target, RUNTIME_TARGET_MAX - 1);
-    if (!runtime_save_note(runtime, target, keeps_previous ? runtime->previous : "",
-                           keeps_previous ? runtime->word : ""))
+    /* A plain restart changes nothing here, so a full disk need not refuse it. */
+    const bool is_same = strcmp(target, runtime->target) == 0 &&
+                         (keeps_previous || (!*runtime->previous && !*runtime->word));
+    if (!is_same && !runtime_save_note(runtime, target, keeps_previous ? runtime->previous : "",
+                                       keeps_previous ? runtime->word : ""))
         return fault_set(fault, "the target cannot be stored: the journal cannot be written");
     if (runtime->rollback && !keeps_previous)
         (void)rollback_forget(runtime->rollback);
