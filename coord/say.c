@@ -110,8 +110,7 @@ static const struct {
                         "this validator is paused for work by hand; `stagger unpause` ends that"},
     [REASON_TOO_FEW] =
         {"too-few",
-         "the network has no more validators than min_validators: none can pause until others "
-         "join"},
+         "the network has only its minimum of validators: none can pause until others join"},
 };
 
 static const char *const tx_names[] = {

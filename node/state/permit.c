@@ -177,8 +177,8 @@ static bool describe_shortage(const struct agent *agent, const struct draw *draw
         return false;
     if (is_at_minimum && (draw->by_power || needed <= (int64_t)least)) {
         needed = (int64_t)least;
-        rule = is_chains_rule ? "min_validators, below which the chain refuses most transactions"
-                              : "min_validators";
+        rule = is_chains_rule ? "the chain's minimum, below which it refuses most transactions"
+                              : "the minimum of validators in the agents' settings";
     }
     if (draw->by_power && !is_at_minimum)
         text_fit(why->shortage, sizeof why->shortage,

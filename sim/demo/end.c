@@ -205,6 +205,7 @@ static bool upgrades_page(struct demo *demo, const struct result *rows, bool goo
                                      .history = {.stages = demo->upgrades[i].stages,
                                                  .stage_count = demo->upgrades[i].stage_count},
                                      .ran = "stagger demo",
+                                     .story = good ? demo_upgrade_success : NULL,
                                      .then = i + 1 < DEMO_UPGRADES ? &reports[i + 1] : NULL};
     return page_write(demo, reports, good, fault);
 }

@@ -27,6 +27,7 @@
 #define DEMO_VALIDATORS_MAX 40
 #define DEMO_VERSION_NEW "v2"
 #define DEMO_DOING_MAX 96
+#define DEMO_HEADLINE_MAX 160
 #define DEMO_UPGRADES 2   /* with --upgrade, one after the other */
 #define DEMO_CHAINS_MAX 8 /* that nodes have been on */
 
@@ -126,6 +127,7 @@ struct demo_upgrade {
     int64_t begun_ms, due_s; /* monotonic; Unix */
     bool submitted;
     uint32_t closed_votes; /* that have ended before enough votes were in */
+    uint32_t failed_nodes; /* on which its version has exited at its start */
     uint32_t from, to;     /* of demo->chains: where it began, where the latest of the nodes went */
     /* the latest is kept also when it is no point of the picture */
     struct report_stage *stages, stage;
@@ -242,6 +244,11 @@ void demo_upgrade_clear(struct demo *demo);
 /* "kira-demo-2 block 45", and how far everybody is: "7 have stopped, 5 run again, 5 see blocks"; "" while the chain runs. */
 void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX]);
 void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX]);
+/* Writes which part of the story is being played, such as that a version has failed. */
+void demo_upgrade_write_headline(const struct demo *demo, char text[DEMO_HEADLINE_MAX]);
+/* Returns whether a version has failed, and not all nodes see blocks again yet. */
+bool demo_upgrade_is_returning(const struct demo *demo);
+extern const char demo_upgrade_success[]; /* the whole story, once it has come true */
 /* Writes what the upgrade is waiting for: the votes, the plan's time, the nodes or the trial's end. */
 void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX]);
 
@@ -308,6 +315,8 @@ void demo_table_clear(struct demo *demo); /* nothing of it is in the way of what
 bool demo_end(struct demo *demo);         /* summary and page; whether all is true */
 void demo_write_failure_page(struct demo *demo); /* with demo->fault as its headline */
 const char *demo_describe_phase(const struct demo *demo);
+/* Writes what is happening now, which can change within a phase. Returns `text`. */
+const char *demo_write_headline(const struct demo *demo, char text[DEMO_HEADLINE_MAX]);
 
 /* A line of the summary: "  ok  floor        never fewer than ..." */
 void demo_finding(const struct demo *demo, bool good, const char *name, const char *format, ...)

@@ -2,7 +2,8 @@
  *
  * The server has no thread, and runs in each of the demo's ticks. A stream gets the whole state
  * whenever that has changed, which its clock does once a second. The last state has the saved page
- * in it, since a browser follows no link from a served page to a file. */
+ * in it, since a browser follows no link from a served page to a file. After the demo has exited,
+ * worker.js answers a reload from the browser's own copy. */
 #include <czmq.h>
 #include <microhttpd.h>
 #include <stdio.h>
@@ -68,26 +69,38 @@ static const char *const page_text = EMBEDDED_TEXT{
 #embed "page.html" suffix(, 0)
 };
 
-static struct MHD_Response *create_page_response(void)
+static const char *const worker_text = EMBEDDED_TEXT{
+#embed "worker.js" suffix(, 0)
+};
+
+static struct MHD_Response *create_text_response(const char *text)
 {
-    return MHD_create_response_from_buffer(strlen(page_text), (char *)page_text,
-                                           MHD_RESPMEM_PERSISTENT);
+    return MHD_create_response_from_buffer(strlen(text), (char *)text, MHD_RESPMEM_PERSISTENT);
 }
 
-/* Every path but that of the stream leads to the page. */
+/* Every path but those of the stream and the worker leads to the page. */
 static enum MHD_Result on_request(void *context, struct MHD_Connection *connection,
                                   const char *path, const char *method, const char *version,
                                   /* NOLINTNEXTLINE(readability-non-const-parameter): MHD's type */
                                   const char *upload, size_t *upload_size, void **slot)
 {
     (void)method, (void)version, (void)upload, (void)upload_size, (void)slot;
-    bool is_stream = strcmp(path, "/events") == 0;
-    struct MHD_Response *response =
-        is_stream ? create_stream_response(context) : create_page_response();
+    struct MHD_Response *response;
+    const char *type;
+    if (strcmp(path, "/events") == 0) {
+        response = create_stream_response(context);
+        type = "text/event-stream";
+    } else if (strcmp(path, "/worker.js") == 0) {
+        response = create_text_response(worker_text);
+        type = "text/javascript";
+    } else {
+        response = create_text_response(page_text);
+        type = "text/html; charset=utf-8";
+    }
     if (!response)
         return MHD_NO;
-    (void)MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE,
-                                  is_stream ? "text/event-stream" : "text/html; charset=utf-8");
+    (void)MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, type);
+    (void)MHD_add_response_header(response, MHD_HTTP_HEADER_SERVER, "stagger-demo");
     (void)MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
     enum MHD_Result result = MHD_queue_response(connection, MHD_HTTP_OK, response);
     MHD_destroy_response(response);
@@ -141,14 +154,31 @@ static void add_chain(const struct demo *demo, json_t *state)
                                                 "floor", (int)demo_get_floor(demo)));
 }
 
+/* Returns what this demo is going to show. */
+static const char *describe_purpose(const struct demo *demo)
+{
+    if (demo->options.given[DEMO_UPGRADE])
+        return "stagger takes a network through two upgrades that halt its chain. The first "
+               "version works. The second is broken on purpose, and the agents return to the "
+               "first by themselves.";
+    if (demo->options.given[DEMO_EMERGENCY])
+        return "stagger halts a chain at an agreed height, and its roll call shows whom to call "
+               "until more than two thirds have the new version.";
+    if (demo->options.given[DEMO_CRASH])
+        return "stagger lets validators restart in turns, and refuses a restart that would "
+               "endanger the network.";
+    return "stagger lets validators restart in turns, so that the chain keeps making blocks.";
+}
+
 static json_t *build_state_json(const struct demo *demo)
 {
     const struct demo_page *page = &demo->page;
-    char refusal[2 * FAULT_MAX], agent[DEMO_WEB_MAX];
+    char refusal[2 * FAULT_MAX], agent[DEMO_WEB_MAX], headline[DEMO_HEADLINE_MAX];
     json_t *state =
-        json_pack("{s:I, s:s, s:s, s:o, s:O, s:O, s:O*, s:O*}", "seconds",
-                  (json_int_t)((zclock_mono() - demo->start_ms) / 1000), "phase",
-                  demo_describe_phase(demo), "agent", demo_format_agent_page(demo, agent),
+        json_pack("{s:I, s:s, s:s, s:b, s:s, s:o, s:O, s:O, s:O*, s:O*}", "seconds",
+                  (json_int_t)((zclock_mono() - demo->start_ms) / 1000), "purpose",
+                  describe_purpose(demo), "headline", demo_write_headline(demo, headline), "is_key",
+                  demo_upgrade_is_returning(demo), "agent", demo_format_agent_page(demo, agent),
                   "validators", build_validators_json(demo), "events", page->events, "findings",
                   page->findings, "verdict", demo->crash.verdict, "result", page->result);
     json_object_set_new(state, "refusal", json_string(demo_crash_tell_refusal(demo, refusal)));
@@ -178,6 +208,8 @@ static json_t *build_result_json(const struct demo *demo, bool is_good)
 {
     const char *outcome = is_good ? "good" : demo->signal > 0 ? "interrupted" : "failed";
     json_t *result = json_pack("{s:s, s:O*}", "outcome", outcome, "saved", demo->page.saved);
+    if (is_good && demo->options.given[DEMO_UPGRADE])
+        json_object_set_new(result, "story", json_string(demo_upgrade_success));
     if (!is_good && demo->signal == 0)
         json_object_set_new(result, "why", json_string(demo->fault.text));
     return result;

@@ -27,10 +27,21 @@ const char *demo_describe_phase(const struct demo *demo)
         [DEMO_AGREEING] = "all agree on a height for " DEMO_VERSION_NEW ", without a vote",
         [DEMO_CALLING] = "the chain has halted at the agreed height",
         [DEMO_VOTING] = "the council votes on a new version",
-        [DEMO_CROSSING] = "the upgrade is accepted, and its time comes",
+        [DEMO_CROSSING] = "the network goes through an upgrade",
         [DEMO_OVER] = "the demo is over",
     };
     return words[demo->phase];
+}
+
+const char *demo_write_headline(const struct demo *demo, char text[DEMO_HEADLINE_MAX])
+{
+    if (demo->phase == DEMO_VOTING || demo->phase == DEMO_CROSSING)
+        demo_upgrade_write_headline(demo, text);
+    else if (demo->phase == DEMO_CALLING && demo->emergency.resumed_with > 0)
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "the chain makes blocks again");
+    else
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "%s", demo_describe_phase(demo));
+    return text;
 }
 
 static const char *elapsed_text(const struct demo *demo, char text[WORDS_MAX])
@@ -72,7 +83,7 @@ __attribute__((format(printf, 2, 3))) static void line(struct demo *demo, const 
 }
 
 /* Adds an event to the page's story, and prints its line. Those from the crash to the refusal stand
- * out. */
+ * out, and so do those from a version's failure to the return. */
 __attribute__((format(printf, 2, 3))) static void tell(struct demo *demo, const char *format, ...)
 {
     char elapsed[WORDS_MAX], text[2 * FAULT_MAX];
@@ -82,7 +93,8 @@ __attribute__((format(printf, 2, 3))) static void tell(struct demo *demo, const 
     va_end(arguments);
     json_array_append_new(demo->page.events,
                           json_pack("{s:s, s:s, s:b}", "time", elapsed_text(demo, elapsed), "text",
-                                    text, "is_key", demo->phase == DEMO_CRASHED));
+                                    text, "is_key",
+                                    demo->phase == DEMO_CRASHED || demo_upgrade_is_returning(demo)));
     line(demo, "%s", text);
 }
 
@@ -151,11 +163,12 @@ static void print_wait(struct demo *demo)
  * events before them. */
 static void lines_put(struct demo *demo)
 {
+    char headline[DEMO_HEADLINE_MAX];
     bool is_new_phase = demo->phase != demo->phase_said;
     bool follows_events = demo->phase == DEMO_VOTING || demo->phase == DEMO_OVER ||
                           demo->phase_said == DEMO_RECOVERING;
     if (is_new_phase && !follows_events)
-        tell(demo, "%s", demo_describe_phase(demo));
+        tell(demo, "%s", demo_write_headline(demo, headline));
     if (is_new_phase && demo->phase == DEMO_AGENTS)
         line(demo, "live in a browser: http://127.0.0.1:%u/", demo_get_page_port(demo));
     if (demo->chain_count == 0) {
@@ -165,7 +178,7 @@ static void lines_put(struct demo *demo)
     if (demo->chain_count > 0 || demo->emergency.height > 0)
         upgrade_put(demo);
     if (is_new_phase && follows_events)
-        tell(demo, "%s", demo_describe_phase(demo));
+        tell(demo, "%s", demo_write_headline(demo, headline));
     if (*demo->crash.refusal && !demo->crash.is_refusal_printed) {
         tell(demo, "its agent says: %s", demo->crash.refusal);
         demo->crash.is_refusal_printed = true;
@@ -201,18 +214,20 @@ __attribute__((format(printf, 2, 3))) static void row(struct demo *demo, const c
 static void upgrade_head_put(struct demo *demo)
 {
     char elapsed[WORDS_MAX], head[DEMO_DOING_MAX], news[DEMO_DOING_MAX];
+    char headline[DEMO_HEADLINE_MAX];
     demo_upgrade_head(demo, head);
     demo_upgrade_news(demo, news);
     if (!news[0] || demo->upgrades[demo->upgrade].stage.halted == 0)
         demo_upgrade_describe_wait(demo, news);
-    row(demo, "stagger demo  %s  %s  %s", elapsed_text(demo, elapsed), head,
-        demo_describe_phase(demo));
+    row(demo, "stagger demo  %s  %s", elapsed_text(demo, elapsed), head);
+    row(demo, "%s", demo_write_headline(demo, headline));
     row(demo, "%s", news);
 }
 
 static void head_put(struct demo *demo)
 {
     char elapsed[WORDS_MAX], bar[DEMO_VALIDATORS_MAX + 1], news[DEMO_DOING_MAX];
+    char headline[DEMO_HEADLINE_MAX];
     uint32_t live = demo->judge ? judge_live(demo->judge) : 0;
     uint32_t floor = demo_get_floor(demo);
     for (uint32_t i = 0; i < demo->count; i++)
@@ -220,7 +235,7 @@ static void head_put(struct demo *demo)
     bar[demo->count] = '\0';
     row(demo, "stagger demo  %s  %s  block %" PRId64 "  %s", elapsed_text(demo, elapsed),
         demo->charter.chain_id, demo->judge ? judge_head(demo->judge) : 0,
-        demo_describe_phase(demo));
+        demo_write_headline(demo, headline));
     if (demo->emergency.height > 0) {
         demo_emergency_describe(demo, news);
         row(demo, "%s", news);

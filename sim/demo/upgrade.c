@@ -27,9 +27,13 @@
 #define BAD "v0.4.15-no-start"
 
 const struct demo_plan demo_plans[DEMO_UPGRADES] = {
-    {GOOD, "kira-demo-1", "kira-demo-2", "A version that works"},
-    {BAD, "kira-demo-2", "kira-demo-3", "A version that does not start"},
+    {GOOD, "kira-demo-1", "kira-demo-2", "A version that works: " GOOD},
+    {BAD, "kira-demo-2", "kira-demo-3", "A version that does not start: " BAD},
 };
+
+const char demo_upgrade_success[] =
+    GOOD " works. Then " BAD ", which is broken on purpose, has failed, and the network is back "
+         "on " GOOD;
 
 static struct demo_upgrade *get_current_upgrade(struct demo *demo)
 {
@@ -131,14 +135,6 @@ static bool has_new_version_panicked(const struct demo *demo, uint32_t validator
     return has_panicked;
 }
 
-static uint32_t count_failed_nodes(const struct demo *demo)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < demo->count; i++)
-        count += demo->nodes[i].has_failed;
-    return count;
-}
-
 /* Returns the text that shows how far a node is in the upgrade, or NULL before its halt. */
 static const char *describe_node_progress(const struct demo_node *node, bool halted, bool moved,
                                           bool sees)
@@ -169,8 +165,10 @@ static void count_node_progress(struct demo *demo, struct demo_upgrade *upgrade,
     bool halted = old->halted && (moved || !on || node->pid == 0 || node->height == old->head);
     bool launched = moved && node->version[0]; /* it answers */
     bool sees = launched && on->head > 0 && node->height >= on->first;
-    if (halted && node->pid == 0 && !node->has_failed)
-        node->has_failed = has_new_version_panicked(demo, validator);
+    if (halted && !node->has_failed && has_new_version_panicked(demo, validator)) {
+        node->has_failed = true;
+        upgrade->failed_nodes++;
+    }
     stage->ready++; /* its binary is installed from the start */
     stage->halted += halted;
     stage->launched += launched;
@@ -440,7 +438,7 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
     const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
     const char *version = demo_plans[demo->upgrade].version;
     const char *result = stage->attempt == 0 ? version : "the return to the old version";
-    uint32_t failed = count_failed_nodes(demo);
+    uint32_t failed = demo->upgrades[demo->upgrade].failed_nodes;
     text[0] = '\0';
     if (stage->proven)
         (void)snprintf(text, DEMO_DOING_MAX, "%s is final", result);
@@ -466,6 +464,38 @@ void demo_upgrade_news(const struct demo *demo, char text[DEMO_DOING_MAX])
                        demo->upgrades[demo->upgrade].closed_votes + 1, VOTES_MAX);
 }
 
+bool demo_upgrade_is_returning(const struct demo *demo)
+{
+    const struct demo_upgrade *upgrade = &demo->upgrades[demo->upgrade];
+    return upgrade->failed_nodes > 0 && upgrade->stage.enrolled < demo->count;
+}
+
+void demo_upgrade_write_headline(const struct demo *demo, char text[DEMO_HEADLINE_MAX])
+{
+    const struct report_stage *stage = &demo->upgrades[demo->upgrade].stage;
+    const char *version = demo_plans[demo->upgrade].version;
+    const char *kind = demo->upgrade == 0 ? "a version that works" : "which is broken on purpose";
+    if (demo->phase == DEMO_VOTING)
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "%sthe council votes on %s, %s",
+                       demo->upgrade == 0 ? "" : "the network runs on " GOOD ", and ", version,
+                       kind);
+    else if (stage->halted == 0)
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "the chain will halt for %s, %s", version, kind);
+    else if (demo_upgrade_is_returning(demo))
+        (void)snprintf(text, DEMO_HEADLINE_MAX,
+                       "the version %s has failed, and the agents bring back the previous one",
+                       version);
+    else if (stage->enrolled < demo->count)
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "the chain has halted, and the agents install %s",
+                       version);
+    else if (stage->attempt > 0)
+        (void)snprintf(text, DEMO_HEADLINE_MAX,
+                       "the network is back on the previous version, after %s has failed", version);
+    else
+        (void)snprintf(text, DEMO_HEADLINE_MAX, "the new version works: the network runs on %s",
+                       version);
+}
+
 void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct demo_upgrade *upgrade = &demo->upgrades[demo->upgrade];
@@ -480,7 +510,7 @@ void demo_upgrade_describe_wait(const struct demo *demo, char text[DEMO_DOING_MA
     else if (upgrade->stage.enrolled == demo->count)
         (void)snprintf(text, DEMO_DOING_MAX, "%" PRId64 " more blocks until that is final",
                        left_blocks > 0 ? left_blocks : 0);
-    else if (count_failed_nodes(demo) > 0 && upgrade->stage.launched == 0)
+    else if (upgrade->failed_nodes > 0 && upgrade->stage.launched == 0)
         (void)snprintf(text, DEMO_DOING_MAX,
                        "%s has failed; waiting for the agents to bring back the previous version",
                        version);
@@ -499,6 +529,21 @@ static double measure_standstill_s(const struct demo_upgrade *upgrade)
         to_ms = from_ms >= 0 && to_ms < 0 && stage->blocks ? stage->time_ms : to_ms;
     }
     return to_ms < 0 ? 0 : (double)(to_ms - from_ms) / 1000;
+}
+
+/* Returns the seconds from the halt until the last validator has seen a new block, or -1 if that
+ * has not happened. */
+static double measure_total_s(const struct demo_upgrade *upgrade, uint32_t validators)
+{
+    int64_t from_ms = -1;
+    for (uint32_t i = 0; i < upgrade->stage_count; i++) {
+        const struct report_stage *stage = &upgrade->stages[i];
+        if (from_ms < 0 && !stage->blocks)
+            from_ms = stage->time_ms;
+        if (from_ms >= 0 && stage->enrolled == validators)
+            return (double)(stage->time_ms - from_ms) / 1000;
+    }
+    return -1;
 }
 
 /* Says why an upgrade has no outcome to show, or returns NULL if it has one. */
@@ -521,6 +566,8 @@ static struct result make_result_row(const struct demo *demo, const struct demo_
                          .validators = demo->count,
                          .members = demo->count,
                          .agents = demo->count,
+                         .done = stage->enrolled,
+                         .makespan_s = measure_total_s(upgrade, demo->count),
                          .chain_stopped_for_good = !stage->blocks,
                          .stopped_why = "no chain has made a block since the plan's time",
                          .upgrade = {.kind = "fork",
@@ -572,6 +619,10 @@ void demo_upgrade_findings(const struct demo *demo, const struct result rows[DEM
                          demo_plans[i].version, rows[i].verdict);
             continue;
         }
+        if (upgrade->failed_nodes > 0)
+            demo_finding(demo, i > 0, "failed", "%s%s did not start on %u of %u nodes",
+                         demo_plans[i].version, i > 0 ? ", which is broken on purpose," : "",
+                         upgrade->failed_nodes, demo->count);
         words_duration(length, words_ms(u->standstill_s));
         demo_finding(demo, ended_as_expected(demo, rows, i), i == 0 ? "upgraded" : "returned",
                      "%s: %u of %u validators see blocks of %s, after %s without any",

@@ -135,7 +135,8 @@ void demo_doing(const struct demo *demo, uint32_t validator, char text[DEMO_DOIN
     else if (turn.permit)
         (void)snprintf(text, DEMO_DOING_MAX, "its turn: it has a permit");
     else if (turn.waiting && turn.rank != UINT32_MAX)
-        (void)snprintf(text, DEMO_DOING_MAX, "waiting, number %u in the queue", turn.rank + 1);
+        (void)snprintf(text, DEMO_DOING_MAX, "waiting, number %u in this draw; the order is drawn again",
+                       turn.rank + 1);
     else if (turn.waiting)
         (void)snprintf(text, DEMO_DOING_MAX, "has joined the queue");
     else

@@ -260,6 +260,7 @@ static void write_report_json(FILE *out, const struct report *report)
     fprintf(out, "\"long_ms\":%" PRId64 ",", words_ms(report->long_s));
     write_string_member(out, "ran", report->ran);
     write_string_member(out, "failure", report->failure);
+    write_string_member(out, "story", report->story);
     write_string_member(out, "refusal", report->refusal);
     write_string_member(out, "real", report->real);
     write_string_member(out, "stop", report->row_count ? report_name_stop(report->rows) : NULL);

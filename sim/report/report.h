@@ -198,6 +198,7 @@ struct report { /* everything borrowed */
     /* the command behind a network that really ran, "stagger demo"; NULL: simulated */
     const char *ran;
     const char *failure; /* why that command has failed, in a sentence; NULL: it has not */
+    const char *story;   /* what that command has shown, if it has succeeded; NULL: the verdict */
     const char *refusal; /* that an agent has refused to go down, in sentences; NULL: none has */
     const struct report *then; /* another upgrade of the same network, drawn below; NULL */
     const char *

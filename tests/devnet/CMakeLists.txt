@@ -3,6 +3,7 @@
 stagger_pytest(test_devnet_cli devnet 400 test_devnet_cli.py PROPERTIES ${devnet_ports} COST 100)
 stagger_pytest(test_devnet_upgrade devnet 400 test_devnet_upgrade.py PROPERTIES ${devnet_ports})
 stagger_pytest(test_demo devnet 1800 test_demo.py PROPERTIES ${devnet_ports} COST 500)
+stagger_pytest(test_demo_pages long 1200 test_demo_pages.py PROPERTIES ${devnet_ports})
 stagger_pytest(test_demo_pace long 1200 test_demo_pace.py ON_CLOCK)
 stagger_pytest(test_devnet_faults devnet 300 test_devnet_faults.py)
 stagger_pytest(test_devnet_halt devnet 300 test_devnet_halt.py)

@@ -182,6 +182,16 @@ class Browser:
             features=[{"name": "prefers-color-scheme", "value": "dark" if dark else "light"}],
         )
 
+    def look_at_widths(self, name: str) -> str:
+        """Asserts that the page fits a phone and a laptop, and returns its text. Leaves a picture
+        of each in $PAGE_PICTURES, if that names a folder."""
+        for width in (390, 1280):
+            self.shape(width)
+            assert self.evaluate("document.documentElement.scrollWidth") <= width, name
+            if folder := os.environ.get("PAGE_PICTURES"):
+                self.picture(Path(folder, f"{name}-{width}.png"), width)
+        return str(self.evaluate("document.body.innerText"))
+
     def picture(self, path: Path, width: int = 1200, *, dark: bool = False, part: str = "") -> None:
         """Saves a screenshot of the page, or of the first element that matches the selector `part`
         at double size."""
