@@ -155,6 +155,15 @@ static const char *write_amount(int64_t amount, int64_t total, char text[AMOUNT_
     return text;
 }
 
+/* Does the same for what a block needs, but rounded up, since 66.6 % is too little. */
+static const char *write_needed(int64_t needed, int64_t total, char text[AMOUNT_MAX])
+{
+    if (total <= 0)
+        return write_amount(needed, total, text);
+    int64_t unit = total > INT64_MAX / 2000 ? 2000 : 1;
+    return write_amount((needed / unit * 1000 + total / unit - 1) / (total / unit), 1000, text);
+}
+
 const char *outlook_describe_count(const struct outlook_tally *tally, char text[OUTLOOK_TEXT_MAX])
 {
     const struct outlook outlook = outlook_decide(tally);
@@ -176,7 +185,7 @@ const char *outlook_describe_count(const struct outlook_tally *tally, char text[
     snprintf(text, OUTLOOK_TEXT_MAX,
              "%" PRId64 " of %" PRId64 " validator%s %s ready%s, and %s %s needed: %s", ready, all,
              all == 1 ? "" : "s", ready == 1 || all == 1 ? "is" : "are", power,
-             write_amount(needed, total, amount), needed == 1 || is_by_power ? "is" : "are",
+             write_needed(needed, total, amount), needed == 1 || is_by_power ? "is" : "are",
              margin);
     return text;
 }

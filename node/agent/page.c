@@ -25,6 +25,7 @@
 #define LOG_LINES_SHOWN 12
 #define ROUGHLY_MS 10000 /* an estimate that moves by less is the same */
 #define STILL_MIN_MS 5000
+#define LATE_BLOCK_MS 2000
 #define RESTING_MS 660000 /* where blocks without transactions are rare */
 #define KEEP_MS 300000    /* between two writes of the day */
 #define NEWS_BLOCKS 600   /* for which the result of an upgrade is shown */
@@ -244,6 +245,23 @@ static json_t *make_network_json(struct agent *agent)
     return network;
 }
 
+/* Returns whether a block is due that no node can show, so that the latest one says nothing about
+ * now. The chain can still be making them. */
+static bool is_without_source(const struct vitals *vitals)
+{
+    const struct vitals_facts *facts = &vitals->facts;
+    bool has_other_node = vitals_is_report_fresh(vitals, VITALS_OTHERS) ||
+                          vitals_is_report_fresh(vitals, VITALS_MEMBERS);
+    bool is_block_due = vitals->now_ms - facts->feed.seen_ms > facts->pace.usual_ms + LATE_BLOCK_MS;
+    return !vitals->run.answers && !has_other_node && is_block_due;
+}
+
+bool agent_page_are_blocks_old(const struct agent *agent)
+{
+    return !agent_is_ready(agent) || status_compute(agent).still ||
+           is_without_source(&agent->vitals);
+}
+
 /* Returns the whole state of the live page as a new JSON object. */
 static json_t *make_page_state(struct agent *agent)
 {
@@ -261,7 +279,9 @@ static json_t *make_page_state(struct agent *agent)
                          agent->chain ? page_build_plan_json(agent->chain) : NULL, "outcome",
                          make_upgrade_outcome_json(agent)));
     status_add_upgrade(agent, all, &upgrade, state);
-    json_set(state, "point", day_chart_build_latest_json(&agent->page->day));
+    json_set(state, "day", day_chart_to_json(&agent->page->day));
+    if (agent_is_ready(agent) && is_without_source(&agent->vitals))
+        json_set(state, "no_source", json_true());
     if (agent_is_ready(agent))
         json_set(state, "far_pace", json_integer(pace_estimate_far_block_ms(agent)));
     report_release(&upgrade);
@@ -275,14 +295,12 @@ static json_t *make_page_state(struct agent *agent)
 static void publish_page_state(void *owner)
 {
     struct agent *agent = owner;
-    page_publish_state(agent->page->page, make_page_state(agent),
-                       page_build_initial_json(&agent->page->day));
+    page_publish_state(agent->page->page, make_page_state(agent), page_build_initial_json());
 }
 
-json_t *page_build_initial_json(const struct day_chart *day)
+json_t *page_build_initial_json(void)
 {
-    return json_pack("{s:o, s:I}", "day", day_chart_to_json(day), "now",
-                     (json_int_t)agent_now().ms);
+    return json_pack("{s:I}", "now", (json_int_t)agent_now().ms);
 }
 
 int64_t page_get_halt_threshold_ms(bool empty_blocks)

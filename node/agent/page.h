@@ -23,6 +23,8 @@ void agent_page_start(struct agent *agent);
 /* Returns the version that the node reports, or else the one that the driver has installed, or
  * "". */
 const char *agent_page_get_version(const struct agent *agent);
+/* Returns whether the latest block that was read says nothing about now. */
+bool agent_page_are_blocks_old(const struct agent *agent);
 /* Saves the day's history, and frees the live page. */
 void agent_page_stop(struct agent *agent);
 /* Saves the current summary of the network, so that the page can still show it once the feed is
@@ -39,9 +41,8 @@ void page_record_block(struct day_chart *day, const struct view *view);
 json_t *page_build_plan_json(const struct chain *chain);
 /* Returns the shortest time without a block that can count as a stop of the chain. */
 int64_t page_get_halt_threshold_ms(bool empty_blocks);
-/* Returns the members that only a client's first state has: the day's history and the current
- * time. */
-json_t *page_build_initial_json(const struct day_chart *day);
+/* Returns what only a client's first state has: the current time. */
+json_t *page_build_initial_json(void);
 
 /* Returns the version on trial as `status --json` has it, or JSON null (status.c). */
 json_t *agent_trial_json(const struct agent *agent);

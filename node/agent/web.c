@@ -1,4 +1,5 @@
 /* The agent's routes on the web listener. */
+#include <openssl/rand.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -82,6 +83,16 @@ static void add_upgrade(const struct agent *agent, const struct concerns *all, j
     report_release(&upgrade);
 }
 
+/* Returns a random name of this process, by which `stagger watch` recognizes one agent under several
+ * addresses. */
+static json_t *make_instance_json(void)
+{
+    static uint8_t name[16];
+    static bool is_drawn;
+    is_drawn = is_drawn || RAND_bytes(name, sizeof name) == 1;
+    return is_drawn ? json_hex(name, sizeof name) : json_null();
+}
+
 /* Answers /concerns with the agent's concerns, version and next upgrade as JSON, for `stagger watch
  * --agent`, which shows many agents at once. */
 static void on_concerns(void *owner, struct web_exchange *exchange)
@@ -98,6 +109,8 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
                                      json_text(status_get_chain_id(agent)), "signs",
                                      agent->page ? agent->page->signs : ""));
     add_running_version(agent, object);
+    json_set(object, "signs_are_old", json_boolean(agent_page_are_blocks_old(agent)));
+    json_set(object, "instance", make_instance_json());
     json_t *trial = agent_trial_json(agent);
     if (json_is_object(trial))
         json_set(object, "trial", trial);

@@ -67,8 +67,9 @@ struct watch {
 /* Sends the watched agents' state to the web page. */
 static void publish_agents(struct watch *watch)
 {
-    json_t *state = json_pack("{s:o}", "agents", watch_agents_list_rows(watch->agents, true));
-    page_publish_state(watch->page, state, json_pack("{s:I}", "now", (json_int_t)zclock_time()));
+    json_t *rows = watch_agents_list_rows(watch->agents, true);
+    watch_print_add_words(rows);
+    page_publish_state(watch->page, json_pack("{s:o}", "agents", rows), page_build_initial_json());
 }
 
 static bool is_on_screen(const struct watch *watch)
@@ -270,9 +271,9 @@ static void publish_page_state(void *owner)
     json_set(state, "still",
              json_boolean((still && !has_no_source) || rollcall_get(watch->rollcall)));
     json_set(state, "verdict", make_verdict_json(watch, still));
-    json_set(state, "point", day_chart_build_latest_json(&watch->day));
+    json_set(state, "day", day_chart_to_json(&watch->day));
     json_object_set_new(state, "warnings", warnings);
-    page_publish_state(watch->page, state, page_build_initial_json(&watch->day));
+    page_publish_state(watch->page, state, page_build_initial_json());
 }
 
 /* --- following one chain --- */

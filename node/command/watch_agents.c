@@ -12,6 +12,7 @@
 #include "node/command/watch_row.h"
 #include "node/rpc/http.h"
 #include "proto/base/input.h"
+#include "proto/base/shown.h"
 
 #define ASK_MS 3000 /* between two requests to an agent */
 #define TICK_MS 25
@@ -22,6 +23,7 @@
 #define LEAST_FILES 64
 #define ANSWER_MAX ((size_t)192 << 10) /* 32 problems with their fields, and a checklist */
 #define URL_MAX 2000
+#define INSTANCE_MAX 40
 
 struct watched {
     struct rpc_url url, concerns_url;
@@ -31,6 +33,8 @@ struct watched {
     int64_t asked_ms;              /* zclock_mono() of the latest request; 0: none */
     bool has_made_way; /* its request was dropped for another one, and waits for room (W1) */
     json_t *row;       /* from its latest answer; NULL: none */
+    char instance[INSTANCE_MAX]; /* of the agent that gave that answer; "": not known */
+    int64_t answered_ms;         /* when, in Unix time */
     bool was_polled;
     char trouble[300]; /* why it counts as not answering; "": it does answer */
 };
@@ -96,6 +100,8 @@ static void on_concerns_answered(void *owner, void *subject, const struct rpc_ht
         json_decref(one->row);
         one->row = watch_row_read_concerns(body);
         one->trouble[0] = '\0';
+        one->answered_ms = zclock_time();
+        text_fit(one->instance, sizeof one->instance, "%s", in_text(body, "instance"));
     }
     json_decref(body);
 }
@@ -293,6 +299,20 @@ static bool has_numeric_host(const struct rpc_url *url)
     return *host == '[' || strspn(host, "0123456789.") == strcspn(host, ":/");
 }
 
+static bool is_same_text(const char *a, const char *b)
+{
+    return a && b ? strcmp(a, b) == 0 : a == b;
+}
+
+static bool is_listed(const struct watch_agents *agents, const struct rpc_url *url)
+{
+    for (const struct watched *one = agents->list; one < agents->list + agents->count; one++)
+        if (is_same_text(one->url.text, url->text) &&
+            is_same_text(one->url.password, url->password))
+            return true;
+    return false;
+}
+
 bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault *fault)
 {
     if (agents->count == WATCH_AGENTS_MAX)
@@ -307,6 +327,11 @@ bool watch_agents_add(struct watch_agents *agents, const char *url, struct fault
         if (strchr(url, '@') || strchr(rest, ':') != strrchr(rest, ':'))
             (void)fault_set(fault, "it is not a URL such as http://x:TOKEN@10.0.0.5:26680");
         return false;
+    }
+    if (is_listed(agents, &one->url)) {
+        clear_watched(one);
+        *one = (struct watched){};
+        return true;
     }
     one->is_due = true;
     one->files = has_numeric_host(&one->url) ? 1 : NAME_FILES;
@@ -338,23 +363,41 @@ static void mark_not_answering(json_t *row, const char *trouble)
     json_set(row, "upgrade", upgrade);
 }
 
-static json_t *build_row(const struct watched *one, bool has_link)
+static json_t *build_row(const struct watched *one, bool is_for_page)
 {
     json_t *row = one->row ? json_copy(one->row)
                            : json_pack("{s:s, s:s}", "level", "info", "headline", "asked");
-    json_set(row, "url", json_text(has_link ? one->url.text : one->url.shown));
+    json_set(row, "url", json_text(is_for_page ? one->url.text : one->url.shown));
     if (one->row || *one->trouble)
         json_set(row, "answers", json_boolean(!*one->trouble));
     if (*one->trouble)
         mark_not_answering(row, one->trouble);
+    if (*one->trouble && one->row && is_for_page)
+        json_set(row, "answered_at", json_integer(one->answered_ms));
     return row;
 }
 
-json_t *watch_agents_list_rows(const struct watch_agents *agents, bool has_links)
+/* Notes the agent in `seen`, and returns whether an earlier address has led to it too (W4). */
+static bool note_instance(json_t *seen, const struct watched *one, const json_t *row)
 {
-    json_t *rows = json_array();
-    for (uint32_t i = 0; i < agents->count; i++)
-        json_array_append_new(rows, build_row(&agents->list[i], has_links));
+    char key[INSTANCE_MAX + 32];
+    text_fit(key, sizeof key, "%s %s %d", one->instance, in_text(row, "level"),
+             in_bool(row, "answers"));
+    bool is_repeated = *one->instance && json_object_get(seen, key);
+    json_object_set_new(seen, key, json_true());
+    return is_repeated;
+}
+
+json_t *watch_agents_list_rows(const struct watch_agents *agents, bool is_for_page)
+{
+    json_t *rows = json_array(), *seen = json_object();
+    for (uint32_t i = 0; i < agents->count; i++) {
+        json_t *row = build_row(&agents->list[i], is_for_page);
+        if (!note_instance(seen, &agents->list[i], row))
+            json_array_append(rows, row);
+        json_decref(row);
+    }
+    json_decref(seen);
     watch_compare_rows(rows);
     return watch_row_sort(rows);
 }

@@ -8,7 +8,9 @@
  *      repeated when there is room.
  *   W2 an answer is read up to a fixed size and for a fixed time, so an endless one costs no more.
  *   W3 an agent that does not answer, or is too old, is critical, and not known to be ready for
- *      its upgrade. */
+ *      its upgrade.
+ *   W4 an agent has one row, however often and under whichever addresses it is listed. Only rows
+ *      with the same level are merged, so none can hide a worse one. */
 #ifndef STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 #define STAGGER_NODE_COMMAND_WATCH_AGENTS_H
 
@@ -42,8 +44,9 @@ MUST_CHECK bool watch_agents_start_polling(struct watch_agents *agents, zloop_t 
 /* Returns whether every agent has answered once, or failed to. */
 bool watch_agents_are_all_polled(const struct watch_agents *agents);
 
-/* Returns a new array with a row for each agent, in the order of watch_row_sort(). With
- * `has_links` the addresses keep a key in their path, which a browser needs. */
-json_t *watch_agents_list_rows(const struct watch_agents *agents, bool has_links);
+/* Returns a new array with a row for each agent, in the order of watch_row_sort(). For the
+ * page, the addresses keep a key in their path, and an agent that has fallen silent has the time of
+ * its last answer in `answered_at`. */
+json_t *watch_agents_list_rows(const struct watch_agents *agents, bool is_for_page);
 
 #endif

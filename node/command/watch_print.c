@@ -314,6 +314,25 @@ int watch_print_get_status(const json_t *rows)
     return (int)status_check_convert_level(worst);
 }
 
+/* --- the page --- */
+
+void watch_print_add_words(json_t *rows)
+{
+    static const char *const words[] = {"ready", "not ready", "not known to be ready",
+                                        "its binary differs"};
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+        json_set(row, "word", json_string(name_state(row)));
+        json_set(row, "leads_with_difference", json_boolean(is_difference_worst(row)));
+        if (json_object_get(row, "upgrade"))
+            json_set(row, "readiness", json_string(name_readiness(row, words)));
+        if (*get_shown_remedy(row))
+            json_set(row, "command", json_string(get_shown_remedy(row)));
+        else if (*get_leading_remedy(row))
+            json_set(row, "has_command_on_host", json_true());
+    }
+}
+
 /* --- the screen --- */
 
 static uint32_t measure_columns(const char *text)

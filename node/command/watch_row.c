@@ -46,12 +46,15 @@ static void copy_name(json_t *object, const json_t *from, const char *key)
     set_name(object, key, in_text(from, key));
 }
 
-/* A command is copied whole, and only if a shell would see nothing but words in it. */
+/* A command is copied whole, and only if a shell would see nothing but words in it. Of any other,
+ * the object only says that there is one. */
 static void copy_command(json_t *object, const json_t *from)
 {
     const char *command = in_text(from, "command");
     if (watch_row_is_plain_call(command) && strlen(command) < COMMAND_BYTES)
         json_set(object, "command", json_string(command));
+    else if (*command)
+        json_set(object, "has_command_on_host", json_true());
 }
 
 static void copy_if_true(json_t *object, const json_t *from, const char *key)
@@ -211,6 +214,7 @@ json_t *watch_row_read_concerns(const json_t *answer)
     copy_name(row, answer, "platform");
     copy_if_positive(row, answer, "head");
     copy_name(row, answer, "signs");
+    copy_if_true(row, answer, "signs_are_old");
     copy_sentence(row, answer, "headline");
     json_set(row, "verdict", copy_verdict(json_object_get(answer, "verdict")));
     set_worst_concern(row, json_array_get(concerns, 0), json_array_size(concerns));

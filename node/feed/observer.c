@@ -65,6 +65,8 @@ static json_t *make_head_json(const struct view *view)
     json_set(head, "live", json_integer(observer_count_live(view)));
     json_set(head, "members", json_integer(observer_count_members(view)));
     json_set(head, "power", json_boolean(view_by_power(view)));
+    json_set(head, "total_power", json_integer(pulse->members_weight));
+    json_set(head, "down_power", json_integer(pulse->members_weight - pulse->live_weight));
     if (!draw)
         return head;
     json_set(head, "floor", json_integer(draw->floor));

@@ -52,12 +52,11 @@ json_t *turns_open_page(const struct boundary *boundary, const struct view *view
         json_array_append_new(
             i < d->permits ? permits : next,
             json_integer(view_find(view, boundary->at->members[d->order[i]].address)));
-    return json_pack("{s:{s:o, s:o, s:o, s:o, s:o}, s:{s:o, s:o, s:i}}", "open", "boundary",
+    return json_pack("{s:{s:o, s:o, s:o, s:o}, s:{s:o, s:o, s:i}}", "open", "boundary",
                      json_number(boundary->at->height.n), "next",
                      json_number(boundary->at->height.n + 4 * (uint64_t)boundary->at->quarter),
-                     "power", json_integer(d->total), "away", json_integer(d->away), "cap",
-                     json_integer(d->cap), "line", "permits", permits, "next", next, "waiting",
-                     (int)(d->listed - d->permits));
+                     "power", json_integer(d->total), "cap", json_integer(d->cap), "line",
+                     "permits", permits, "next", next, "waiting", (int)(d->listed - d->permits));
 }
 
 /* Returns the number at `key` as a percentage of the object's total "power". */

@@ -51,18 +51,23 @@ static bool in_same_interval(const struct day_chart *chart, struct instant a, st
     return a.ms / chart->width_ms == b.ms / chart->width_ms;
 }
 
-/* Clears the mark of a chain halt from all but the latest DAY_CHART_POINTS_MAX / 2 points that have
- * one. Such points are never merged, so too many would leave no room. */
+static bool follows_gap(const struct day_chart_point *point)
+{
+    return point->stalled_ms > 0 || point->unseen_ms > 0;
+}
+
+/* Clears the mark of a gap from all but the latest DAY_CHART_POINTS_MAX / 2 points that have one.
+ * Such points are never merged, so too many would leave no room. */
 static void forget_oldest_stalls(struct day_chart *chart)
 {
     uint32_t stalls = 0;
     for (uint32_t i = chart->count; i-- > 0;)
-        if (chart->points[i].stalled_ms > 0 && ++stalls > DAY_CHART_POINTS_MAX / 2)
-            chart->points[i].stalled_ms = 0;
+        if (follows_gap(&chart->points[i]) && ++stalls > DAY_CHART_POINTS_MAX / 2)
+            chart->points[i].stalled_ms = chart->points[i].unseen_ms = 0;
 }
 
 /* Frees room for a new point: drops old points, then doubles the interval and merges points as
- * needed. A point that follows a stop of the chain stays separate. */
+ * needed. A point that follows a gap stays separate. */
 static void compact_points(struct day_chart *chart, struct instant now)
 {
     drop_old_points(chart, now);
@@ -72,7 +77,7 @@ static void compact_points(struct day_chart *chart, struct instant now)
         chart->width_ms *= 2;
         for (uint32_t i = 1; i < chart->count; i++) {
             const struct day_chart_point *point = &chart->points[i];
-            if (point->stalled_ms == 0 &&
+            if (!follows_gap(point) &&
                 in_same_interval(chart, chart->points[kept].worst.time, point->worst.time))
                 keep_worse_block(&chart->points[kept], &point->worst);
             else
@@ -104,52 +109,54 @@ void day_chart_add_block(struct day_chart *chart, const struct day_chart_block *
     if (before.height.n > 0 && since_ms <= 0)
         return;
     bool follows = before.height.n > 0 && block->height.n <= before.height.n + 1;
-    bool stalled = follows && day_chart_is_chain_stalled(chart, since_ms, least_ms);
-    if (follows && !stalled)
+    bool is_gap = before.height.n > 0 && day_chart_is_chain_stalled(chart, since_ms, least_ms);
+    if (follows && !is_gap)
         update_block_time(chart, since_ms);
     chart->latest = *block;
-    if (chart->count > 0 && !stalled &&
+    if (chart->count > 0 && !is_gap &&
         in_same_interval(chart, chart->points[chart->count - 1].worst.time, block->time)) {
         keep_worse_block(&chart->points[chart->count - 1], block);
         return;
     }
     if (chart->count == DAY_CHART_POINTS_MAX)
         compact_points(chart, block->time);
-    chart->points[chart->count++] = (struct day_chart_point){*block, stalled ? since_ms : 0};
+    chart->points[chart->count++] =
+        (struct day_chart_point){.worst = *block,
+                                 .stalled_ms = is_gap && follows ? since_ms : 0,
+                                 .unseen_ms = is_gap && !follows ? since_ms : 0};
 }
 
 static json_t *build_point_json(const struct day_chart_point *point)
 {
     const struct day_chart_block *worst = &point->worst;
-    json_t *entry =
-        json_pack("[I, I, I, I]", (json_int_t)(worst->time.ms / 1000), (json_int_t)worst->live,
-                  (json_int_t)worst->floor, (json_int_t)worst->members);
-    if (point->stalled_ms > 0)
-        json_array_append_new(entry, json_integer((point->stalled_ms + 999) / 1000));
-    return entry;
+    return json_pack("[I, I, I, I, I, I]", (json_int_t)(worst->time.ms / 1000),
+                     (json_int_t)worst->live, (json_int_t)worst->floor, (json_int_t)worst->members,
+                     (json_int_t)((point->stalled_ms + 999) / 1000),
+                     (json_int_t)((point->unseen_ms + 999) / 1000));
 }
 
 json_t *day_chart_to_json(const struct day_chart *chart)
 {
-    json_t *list = json_array();
-    for (uint32_t i = 0; i < chart->count; i++)
-        json_array_append_new(list, build_point_json(&chart->points[i]));
-    return list;
-}
-
-json_t *day_chart_build_latest_json(const struct day_chart *chart)
-{
-    return chart->count > 0 ? build_point_json(&chart->points[chart->count - 1]) : json_null();
+    json_t *points = json_object();
+    char key[24];
+    for (uint32_t i = 0; i < chart->count; i++) {
+        snprintf(key, sizeof key, "%" PRId64, chart->points[i].worst.time.ms);
+        json_object_set_new(points, key, build_point_json(&chart->points[i]));
+    }
+    return points;
 }
 
 /* --- the file --- */
 
+/* The lines of 0.8.0 lack the last number. */
 static bool parse_point_line(const char *line, struct day_chart_point *point)
 {
     struct day_chart_block *worst = &point->worst;
-    return sscanf(line, "%" SCNd64 " %" SCNu64 " %" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64,
+    return sscanf(line,
+                  "%" SCNd64 " %" SCNu64 " %" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64
+                  " %" SCNd64,
                   &worst->time.ms, &worst->height.n, &worst->live, &worst->floor, &worst->members,
-                  &point->stalled_ms) == 6;
+                  &point->stalled_ms, &point->unseen_ms) >= 6;
 }
 
 /* Reads the header and the points from the file's text, which it modifies. It stops at the first
@@ -192,9 +199,10 @@ bool day_chart_save(const struct day_chart *chart, const char *folder, struct fa
             const struct day_chart_point *point = &chart->points[i];
             const struct day_chart_block *worst = &point->worst;
             fprintf(out,
-                    "%" PRId64 " %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n",
+                    "%" PRId64 " %" PRIu64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+                    " %" PRId64 "\n",
                     worst->time.ms, worst->height.n, worst->live, worst->floor, worst->members,
-                    point->stalled_ms);
+                    point->stalled_ms, point->unseen_ms);
         }
         fclose(out);
     }

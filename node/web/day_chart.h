@@ -31,6 +31,7 @@ struct day_chart_point {
     /* How long the chain had stopped before this interval; 0 if it had not, or that is not
      * known. */
     int64_t stalled_ms;
+    int64_t unseen_ms; /* for how long blocks came before it that were not read */
 };
 
 struct day_chart {
@@ -45,8 +46,8 @@ struct day_chart {
 void day_chart_init(struct day_chart *chart);
 
 /* Adds a block to the history, unless it is no later than the latest one. A gap before it is
- * recorded as a stop of the chain if day_chart_is_chain_stalled() holds and no heights are
- * missing. */
+ * recorded if day_chart_is_chain_stalled() holds: as a stop of the chain, or as unseen if heights
+ * are missing. */
 void day_chart_add_block(struct day_chart *chart, const struct day_chart_block *block,
                          int64_t least_ms);
 
@@ -54,11 +55,10 @@ void day_chart_add_block(struct day_chart *chart, const struct day_chart_block *
  * times, and at least `least_ms`. */
 bool day_chart_is_chain_stalled(const struct day_chart *chart, int64_t since_ms, int64_t least_ms);
 
-/* Returns the points as a new array of arrays: Unix seconds, live validators, the floor (the least
- * that must keep signing), the set's size, and after a halt of the chain its length in seconds. */
+/* Returns the points as a new object, keyed by their times so that a patch carries only those that
+ * have changed. Each is an array: Unix seconds, live validators, the floor (the least that must keep
+ * signing), the set's size, and the seconds of a halt and of unseen blocks before it. */
 json_t *day_chart_to_json(const struct day_chart *chart);
-/* Returns the last of those points, or JSON null if there is none. */
-json_t *day_chart_build_latest_json(const struct day_chart *chart);
 
 /* Loads the history from the agent's folder. What cannot be read is left out. */
 void day_chart_load(struct day_chart *chart, const char *folder);

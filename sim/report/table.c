@@ -273,6 +273,8 @@ static void describe_upgrade(const struct result *row, bool names_missing, struc
     if (!by_absent)
         append_aftermath(rest, row, names_missing);
     add_sentence(sentences, rest, "");
+    if (runs && !report_breaks_floor(row) && row->floor > 0 && row->min_live >= row->floor)
+        sheet_add(sentences, "The floor held in every block.");
     describe_readiness(&row->upgrade.tally, sentences);
     if (row->basis && strcmp(row->chain, "kira") == 0)
         condition_add_vote_risk(sentences, row->basis, by_absent);

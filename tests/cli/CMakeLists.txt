@@ -37,6 +37,7 @@ stagger_pytest(test_wrong_program command 120 test_wrong_program.py)
 stagger_pytest(test_tx_other_node command 120 test_tx_other_node.py)
 stagger_pytest(test_prepare_json command 120 test_prepare_json.py)
 stagger_pytest(test_watch_agents_slow long 300 test_watch_agents.py ONLY Slow)
+stagger_pytest(test_fleet_page long 600 test_fleet_page.py)
 stagger_pytest(test_page_states long 600 test_page_states.py)
 
 # --- `stagger upgrade` ---

@@ -300,21 +300,47 @@ class Page(unittest.TestCase):
         self.assertNotIn("`", self.show(state))
 
     def test_one_share_has_one_figure(self) -> None:
-        state = make_state() | {"open": {"power": 7 * 10**11, "cap": 10**11, "away": 10**11}}
+        state = make_state() | {"open": {"power": 7 * 10**11, "cap": 10**11}}
         state |= {"line": {"permits": [], "next": [], "waiting": 0}}
         state["head"] |= {"power": True, "live": 10**11, "members": 7 * 10**11}
+        state["head"] |= {"down_power": 10**11, "total_power": 7 * 10**11}
         self.assertEqual(set(re.findall(r"[\d.]+ %|\d{9,}", self.show(state))), {"14.2 %"})
 
     def test_only_the_server_says_that_no_blocks_came(self) -> None:
         state = make_state()
         now_s = state["head"]["time"] // 1000
         state["head"] |= {"time": (now_s - 200) * 1000, "pace": 1000}
-        self.show(state | {"day": [[now_s - 300, 7, 5, 7], [now_s - 200, 7, 5, 7]]})
+        self.show(state | {"day": {"a": [now_s - 300, 7, 5, 7], "b": [now_s - 200, 7, 5, 7]}})
         self.send({"head": {"height": 10, "time": (now_s - 199) * 1000}}, "block 10")
         head = {"height": 99, "time": (now_s - 100) * 1000}
-        self.send({"head": head, "point": [now_s - 100, 7, 5, 7]}, "block 99")
+        self.send({"head": head, "day": {"c": [now_s - 100, 7, 5, 7, 0, 90]}}, "block 99")
         self.assertNotIn("No blocks", self.read("#dayc")[0])
-        self.send({"point": [now_s, 7, 5, 7, 100]}, "No blocks for 1m 40s")
+        self.assertIn("Not known for 1m 30s", self.read("#dayc")[0])
+        self.send({"day": {"d": [now_s, 7, 5, 7, 100]}}, "No blocks for 1m 40s")
+
+    def test_a_position_in_the_queue_holds_for_one_draw(self) -> None:
+        line = {"line": {"permits": [], "next": [1], "waiting": 1}}
+        kira = make_state(sentence="in the queue for a turn", place=2) | line
+        kira["head"]["next"] = 12
+        cosmos = make_state() | line | {"open": {"permit": False, "place": 2, "next": 12}}
+        for state in (kira, cosmos):
+            self.show(state)
+            for place in ("#minet", "#turnt"):
+                self.assertIn("The order is drawn again at block 12", self.read(place)[0])
+
+    def test_two_thirds_are_not_rounded_to_too_little(self) -> None:
+        state = make_state()
+        state["head"] |= {"power": True, "live": 3 * 10**6, "members": 3 * 10**6}
+        state["head"] |= {"floor": 2 * 10**6 + 1, "budget": 0}
+        self.assertRegex(self.show(state), r"must stay live\s+66.7 %")
+
+    def test_a_page_that_is_out_of_date_keeps_no_age(self) -> None:
+        state = make_state() | {"still": True}
+        state["head"]["time"] -= 32000
+        self.assertIn("s ago", self.show(state))
+        text = self.browser.evaluate("heardAt = 0; draw(); document.body.innerText")
+        self.assertNotIn(" ago", text)
+        self.assertRegex(text, r"block 9 of \d\d:\d\d")
 
     def test_a_dead_agent_is_grey_and_a_selected_command_stays(self) -> None:
         def make_agent(name: str, **more: Any) -> dict[str, Any]:

@@ -205,7 +205,7 @@ class Lists(Case):
     def test_more_than_a_thousand_are_refused_before_any_is_asked(self):
         self.assertIn(
             "line 1001: more than 1000 agents",
-            self.refusal(f"{self.mocks.add(answer('a'))}\n" * 1001),
+            self.refusal("".join(f"{self.mocks.add(answer('a'))}\n" for _ in range(1001))),
         )
 
     def test_a_fault_names_its_line_and_no_token(self):

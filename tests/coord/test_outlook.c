@@ -138,7 +138,7 @@ static void count_has_its_margin(void **state)
     expect_count(tally, "2 of 3 validators are ready, with 91.6 % of the voting power, and 75.0 % "
                         "is needed: 16.6 % to spare");
     outlook_count(&tally, OUTLOOK_READY, INT64_C(100000000000000000));
-    expect_count(tally, "3 of 4 validators are ready, with 100.0 % of the voting power, and 66.6 % "
+    expect_count(tally, "3 of 4 validators are ready, with 100.0 % of the voting power, and 66.7 % "
                         "is needed: 33.3 % to spare");
 }
 

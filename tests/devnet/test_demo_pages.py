@@ -175,7 +175,9 @@ def test_a_failed_demo_has_no_card_of_a_success(browser: Browser, tmp_path: Path
         assert demo.stdout
         assert any("the council votes" in line for line in demo.stdout)
         children = Path(f"/proc/{demo.pid}/task/{demo.pid}/children").read_text().split()
-        agents = (pid for pid in children if b"\0run\0" in Path(f"/proc/{pid}/cmdline").read_bytes())
+        agents = (
+            pid for pid in children if b"\0run\0" in Path(f"/proc/{pid}/cmdline").read_bytes()
+        )
         os.kill(int(next(agents)), signal.SIGKILL)
         demo.communicate(timeout=PATIENCE_S)
     assert demo.returncode == 1

@@ -138,6 +138,23 @@ static void test_day_of_stalls_has_room(void **unused)
     assert_int_equal(day.points[day.count - 1].stalled_ms, 60000);
 }
 
+/* Blocks that came without being read are no stop of the chain, and no flat line either. */
+static void test_day_marks_what_was_not_read(void **unused)
+{
+    static const struct day_chart_block blocks[] = {{.time = {1000}, .height = {1}},
+                                                    {.time = {2000}, .height = {2}},
+                                                    {.time = {4000}, .height = {4}},
+                                                    {.time = {900000}, .height = {900}}};
+    struct day_chart day;
+    (void)unused;
+    day_chart_init(&day);
+    for (size_t i = 0; i < sizeof blocks / sizeof *blocks; i++)
+        day_chart_add_block(&day, &blocks[i], 5000);
+    assert_int_equal(day.points[2].unseen_ms, 0);
+    assert_int_equal(day.points[3].unseen_ms, 896000);
+    assert_int_equal(day.points[3].stalled_ms, 0);
+}
+
 /* --- metrics --- */
 
 /* Asserts that this Accept header gets metrics whose content type starts with `type`. */
@@ -194,6 +211,7 @@ int main(void)
         cmocka_unit_test(test_null_is_left_out),
         cmocka_unit_test(test_day_keeps_the_worst),
         cmocka_unit_test(test_day_of_stalls_has_room),
+        cmocka_unit_test(test_day_marks_what_was_not_read),
         cmocka_unit_test(test_metrics_format_and_escaping),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -221,6 +221,32 @@ class InBrowser(unittest.TestCase):
                 self.assertRegex(cards, rf"total time\s+{total}\s")
                 self.assertRegex(cards, rf"least live\s+{least}\s+\D*{floor}\b")
 
+    def test_the_first_screen_says_whose_result_it_is(self) -> None:
+        read = "(one => one && [one.innerText, one.offsetTop])(document.querySelector('.whose'))"
+        with Browser() as browser:
+            for strategy, words in (
+                ("random-delay", "--runs 20"),
+                ("random-delay", "--runs 2 --vary reboot=1m,2m"),
+                ("chat", "--upgrade fork"),
+                ("chat", "--upgrade fork --runs 2"),
+            ):
+                self.compare(browser, f"--validators 20 --strategy {strategy} {words}")
+                browser.look_at_widths(f"whose-{strategy}")
+                text, top = browser.evaluate(read)
+                self.assertRegex(text, f"^Without stagger.* {strategy}")
+                self.assertLess(top, browser.evaluate("document.querySelector('h1').offsetTop"))
+            self.compare(browser, "--validators 20 --runs 2 --compare")
+            self.assertIsNone(browser.evaluate(read))
+
+    def test_an_upgrade_says_whether_the_floor_held(self) -> None:
+        with Browser() as browser:
+            for words, has_held in (("--no-agent 40%", True), ("--lost 12", False)):
+                upgrade = f"--chain cosmos --validators 20 --upgrade switch {words}"
+                said, _ = self.compare(browser, upgrade)
+                for text in (said, browser.evaluate("document.body.innerText")):
+                    self.assertEqual("floor held" in text, has_held, text)
+                    self.assertIn("66.7 % is needed", text)
+
     def test_the_best_hour_is_the_headline(self) -> None:
         words = "--validators 7 --upgrade switch --no-agent 40% --zones CET=60%,EST=25%,JST"
         with Browser() as browser:
