@@ -232,12 +232,14 @@ static void describe_basis(struct replay_job *job)
         assume_option(job, "slashing", text, h->slashing_window ? ORIGIN_MEASURED : ORIGIN_DEFAULT,
                       "a validator is jailed if it signs less than this share of so many blocks");
     else if (config_given(c, "slashing"))
-        sheet_add(&job->basis.notes, "--slashing: without effect on any but a Cosmos chain");
+        sheet_add_with_option(&job->basis.notes, "",
+                              "--slashing: without effect on any but a Cosmos chain");
     if (job->row_count > 1)
         assume_simulation(job);
     else if (config_given(c, "seed") || config_given(c, "reboot"))
-        sheet_add(&job->basis.notes, "--%s: without effect, since nothing is simulated",
-                  config_given(c, "reboot") ? "reboot" : "seed");
+        sheet_add_with_option(&job->basis.notes, "",
+                              "--%s: without effect, since nothing is simulated",
+                              config_given(c, "reboot") ? "reboot" : "seed");
     (void)snprintf(text, sizeof text, "%s%s%s%s", c->from ? "" : " --from ", c->from ? "" : first,
                    c->to ? "" : " --to ", c->to ? "" : last);
     if (job->row_count > 1)

@@ -10,6 +10,9 @@
 #include "sim/report/condition.h"
 
 #define REASONS_SHOWN 3
+#define POWER_REMARK                                                                               \
+    "That is a share of the voting power, not of the validators: it is missed sooner if large ones work by hand"
+#define CUT_SHORT_REMARK "\"" REPORT_CUT_SHORT "\" means not before the simulation ended"
 
 /* --- figures as text --- */
 
@@ -333,10 +336,7 @@ void answer_explain_power(struct sheet *findings, const struct summary *s)
             option, sizeof option,
             "; pass --vary no-agent=%d%%,%d%%,%d%%,%d%% to see how many can work by hand",
             by_hand / 4, by_hand / 2, 3 * by_hand / 4, by_hand);
-    sheet_add(findings,
-              "That is a share of the voting power, not of the validators: it is missed sooner if "
-              "large ones work by hand%s.",
-              option);
+    sheet_add_with_option(findings, POWER_REMARK ".", POWER_REMARK "%s.", option);
 }
 
 /* Says why most validators are missing after upgrades that do not finish, and what can be done. */
@@ -583,8 +583,8 @@ void answer_explain_words(struct answer *answer)
         sheet_add(&answer->remarks,
                   "A run that does not finish has no duration, and counts as \"never\".");
     if (cut_short)
-        sheet_add(&answer->remarks, "\"" REPORT_CUT_SHORT "\" means not before the simulation "
-                                    "ended; a later --until shows more.");
+        sheet_add_with_option(&answer->remarks, CUT_SHORT_REMARK ".",
+                              CUT_SHORT_REMARK "; a later --until shows more.");
 }
 
 void answer_describe_runs(struct answer *answer, const struct summary *summaries, uint32_t count)

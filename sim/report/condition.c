@@ -114,6 +114,14 @@ static bool write_list_clause(char clause[CLAUSE_MAX], const struct assumption *
     return false;
 }
 
+static bool is_played_without_stagger(const struct basis *basis)
+{
+    const char *ours = words_strategy("draw");
+    struct assumption strategy;
+    return basis_find_assumption(basis, "strategy", &strategy) && !*strategy.remark &&
+           strncmp(strategy.value, ours, strlen(ours)) != 0;
+}
+
 /* Writes the clause about one key. Returns false if the sentence leaves that key out. */
 static bool write_clause(char clause[CLAUSE_MAX], const struct wording *wording,
                          const struct basis *basis)
@@ -125,6 +133,9 @@ static bool write_clause(char clause[CLAUSE_MAX], const struct wording *wording,
         if (strcmp(one.key, wording->key) != 0 || !is_named || strcmp(one.remark, "varied") == 0)
             continue;
         if (strcmp(one.key, "sleep") == 0 && strcmp(one.value, "never") == 0)
+            return false;
+        if (strcmp(one.key, "no-agent") == 0 && one.origin == ORIGIN_DEFAULT &&
+            is_played_without_stagger(basis))
             return false;
         if (strncmp(one.remark, CONDITION_NO_MEMBER, strlen(CONDITION_NO_MEMBER)) == 0)
             return false;
@@ -190,20 +201,22 @@ const char *condition_write_proviso(char text[PROVISO_MAX], const struct basis *
     return text;
 }
 
+#define VOTE_REMEDY                                                                                \
+    "Before the upgrade, each paused or jailed validator has to vote YES or return to the set, "   \
+    "or the network has to cancel the plan. `stagger chain plan` lists those without a YES"
+#define VOTE_RISK                                                                                  \
+    "One paused or jailed validator without a YES stops the chain for good. " VOTE_REMEDY
+
 void condition_add_vote_risk(struct sheet *sentences, const struct basis *basis, bool has_happened)
 {
-    static const char remedy[] =
-        "Before the upgrade, each paused or jailed validator has to vote YES or return to the set, "
-        "or the network has to cancel the plan. `stagger chain plan` lists those without a YES";
     struct assumption absent, votes;
     bool is_played =
         basis_find_assumption(basis, "no-vote", &votes) && votes.origin != ORIGIN_DEFAULT;
     if (has_happened)
-        sheet_add(sentences, "%s.", remedy);
+        sheet_add(sentences, VOTE_REMEDY ".");
     else if (find_absent(basis, &absent))
-        sheet_add(sentences,
-                  "One paused or jailed validator without a YES stops the chain for good. %s%s.",
-                  remedy, is_played ? "" : "; pass --no-vote to simulate them");
+        sheet_add_with_option(sentences, VOTE_RISK ".", VOTE_RISK "%s.",
+                              is_played ? "" : "; pass --no-vote to simulate them");
     else
         sheet_add(sentences, "One risk is not in this result: a validator that is paused or jailed "
                              "at the upgrade, and has not voted YES, stops the chain for good.");

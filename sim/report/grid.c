@@ -457,8 +457,8 @@ static void describe_grid(struct answer *answer, const struct basis *basis)
         answer_say(answer, "%s", condition);
     describe_help(answer, &e);
     if (has_too_few_runs(answer))
-        answer_say(
-            answer,
+        sheet_add_with_option(
+            &answer->findings, "The runs are too few to compare the medians.",
             "The runs are too few to compare the medians; leave out --runs, or pass at least %d.",
             COMPARED_MIN);
     if (e.jails)

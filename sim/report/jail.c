@@ -130,8 +130,12 @@ void jail_describe(const struct report_jail *jail, bool cut_short, struct sheet 
     if (!jail->known)
         return;
     if (jail->count == 0) {
-        sheet_add(sentences, "No validator would be jailed%s.",
-                  cut_short ? " before the simulation ends; a later --until shows more" : "");
+        if (cut_short)
+            sheet_add_with_option(
+                sentences, "No validator would be jailed before the simulation ends.",
+                "No validator would be jailed before the simulation ends; a later --until shows more.");
+        else
+            sheet_add(sentences, "No validator would be jailed.");
         return;
     }
     for (uint32_t i = 0; i < jail->named_count; i++)

@@ -34,7 +34,7 @@ static void write_seconds(FILE *out, double seconds)
 static void write_sentences(FILE *out, const char *key, const struct sheet *sentences)
 {
     struct sheet shown = {.count = 0};
-    public_copy_sentences(&shown, sentences);
+    sheet_append_for_page(&shown, sentences);
     fprintf(out, ",\"%s\":", key);
     sheet_write_json(out, &shown);
     sheet_clear(&shown);
@@ -72,6 +72,14 @@ static const char *choose_answer_colour(const struct answer *answer)
     return answer->good && summary_has_bad_case(&answer->summaries[0]) ? "good" : "";
 }
 
+static struct result copy_row_for_page(const struct result *row)
+{
+    struct result copy = *row;
+    copy.wall_s = -1; /* the same run gives the same page */
+    copy.advises_until = false;
+    return copy;
+}
+
 /* Writes the JSON members "rows", "verdicts", "failed" and "halts_s", with one entry for each
  * result, and the sentences and the colour of the first one. */
 static void write_result_rows(FILE *out, const struct report *r, bool is_simulated)
@@ -79,8 +87,7 @@ static void write_result_rows(FILE *out, const struct report *r, bool is_simulat
     char verdict[REPORT_VERDICT_MAX];
     fputs("\"rows\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++) {
-        struct result row = r->rows[i];
-        row.wall_s = -1; /* the same run gives the same page */
+        struct result row = copy_row_for_page(&r->rows[i]);
         row.basis = NULL;
         fputs(i ? "," : "", out);
         report_json(out, &row);
@@ -88,9 +95,8 @@ static void write_result_rows(FILE *out, const struct report *r, bool is_simulat
     fputs("],\"verdicts\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++) {
         fputs(i ? "," : "", out);
-        (void)report_verdict(&r->rows[i], verdict);
-        public_drop_options(verdict);
-        report_json_string(out, verdict);
+        const struct result row = copy_row_for_page(&r->rows[i]);
+        report_json_string(out, report_verdict(&row, verdict));
     }
     fputs("],\"failed\":[", out);
     for (uint32_t i = 0; i < r->row_count; i++)
@@ -108,10 +114,11 @@ static void write_result_rows(FILE *out, const struct report *r, bool is_simulat
     sheet_clear(&jail);
     struct sheet sentences = {.count = 0};
     char proviso[PROVISO_MAX];
+    const struct result first = copy_row_for_page(&r->rows[0]);
     if (is_simulated)
-        report_describe_run(&r->rows[0], false, &sentences);
+        report_describe_run(&first, false, &sentences);
     else
-        report_describe_played_run(&r->rows[0], &sentences);
+        report_describe_played_run(&first, &sentences);
     write_sentences(out, "sentences", &sentences);
     sheet_clear(&sentences);
     bool is_conditional = *condition_write_proviso(proviso, r->basis) != '\0';
@@ -191,10 +198,8 @@ static void write_basis(FILE *out, const struct basis *basis)
     fputs("\"basis\":{\"command\":", out);
     report_json_string(out, basis->command);
     struct basis shown = {.command = NULL};
-    public_copy_sentences(&shown.network, &basis->network);
+    sheet_append(&shown.network, &basis->network);
     basis_copy_for_people(&shown, basis);
-    for (uint32_t i = 0; i < shown.assumed.count; i++)
-        public_drop_options(shown.assumed.cells[i]);
     basis_write_json(out, &shown, true);
     basis_clear(&shown);
     write_sentences(out, "notes", &basis->notes);
@@ -206,13 +211,10 @@ static void write_answer(FILE *out, const struct answer *answer)
 {
     fprintf(out, "\"answer\":{\"good\":%s,\"labels\":%" PRIu32, answer->good ? "true" : "false",
             answer->labels);
-    char headline[ANSWER_HEADLINE_MAX];
-    memcpy(headline, answer->headline, sizeof headline);
-    public_drop_options(headline);
     fprintf(out, ",\"rare\":%s", answer->is_rare ? "true" : "false");
     fprintf(out, ",\"breaks_floor\":%s", answer->breaks_floor ? "true" : "false");
     fprintf(out, ",\"colour\":\"%s\"", choose_answer_colour(answer));
-    report_json_member(out, "headline", headline);
+    report_json_member(out, "headline", answer->headline);
     write_sentences(out, "findings", &answer->findings);
     write_sheet_member(out, "figures", &answer->figures);
     write_sheet_member(out, "compared", &answer->compared);

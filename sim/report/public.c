@@ -1,8 +1,7 @@
-/* Makes the texts of a page fit for strangers (public.h). */
+/* Removes the folders of its author's files from a page (public.h). */
 #include "sim/report/public.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,54 +13,6 @@ static void cut_text(char *from, const char *to)
 {
     memmove(from, to, strlen(to) + 1);
 }
-
-/* --- options --- */
-
-/* Finds an option after one of the words with which the simulator advises one. A validator's name
- * can have dashes too. */
-static char *find_option(char *text)
-{
-    static const char *const leads[] = {"pass ",    " an ", "later ", "leave out ", " with ",
-                                        "without ", "; ",   " or ",   " of ",       " by "};
-    if (strncmp(text, "--", 2) == 0)
-        return text;
-    for (char *at = text; (at = strstr(at, "--")) != NULL; at++)
-        for (size_t i = 0; i < sizeof leads / sizeof *leads; i++) {
-            size_t length = strlen(leads[i]);
-            if ((size_t)(at - text) >= length && strncmp(at - length, leads[i], length) == 0 &&
-                islower((unsigned char)at[2]))
-                return at;
-        }
-    return NULL;
-}
-
-void public_drop_options(char *text)
-{
-    for (char *option; (option = find_option(text)) != NULL;) {
-        char *start = option;
-        while (start > text && *start != ';' && *start != '(')
-            start--;
-        const char *end = option + strcspn(option, *start == '(' ? ")" : ";.");
-        if (start == text)
-            *text = '\0';
-        else
-            cut_text(start - (*start == '('), end + (*end == ')'));
-    }
-}
-
-void public_copy_sentences(struct sheet *to, const struct sheet *sentences)
-{
-    for (uint32_t i = 0; i < sentences->count; i++) {
-        char *text = strdup(sentences->cells[i]);
-        assert(text);
-        public_drop_options(text);
-        if (*text)
-            sheet_add(to, "%s", text);
-        free(text);
-    }
-}
-
-/* --- folders --- */
 
 /* Removes the folders wherever the JSON text has this path. The last `kept` of them stay. A label
  * can lack the end of a long path. */

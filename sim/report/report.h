@@ -132,6 +132,7 @@ struct result { /* keys and units as in the results file, one row a run */
     char undone_why[200];
     /* instead of what follows from the numbers; empty: that */
     char verdict[REPORT_VERDICT_MAX / 2];
+    bool advises_until; /* the verdict is followed by advice on --until */
     bool cut_short; /* the simulation ended while more could still happen */
     struct report_jail jail;
     struct report_unattended unattended;

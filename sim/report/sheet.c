@@ -11,27 +11,53 @@
 #include "sim/report/report.h"
 
 #define CELL_COLUMNS_MAX 60 /* of a terminal; a longer cell is cut */
+#define SPARE_BYTES 16      /* hiding a password can lengthen a text */
 
 /* Appends a cell of `length` characters, and returns it to be filled. */
 static char *append_empty_cell(struct sheet *sheet, size_t length)
 {
     sheet->cells = list_room(sheet->cells, sheet->count, &sheet->room, sizeof *sheet->cells);
+    sheet->plain = list_room(sheet->plain, sheet->count, &sheet->plain_room, sizeof *sheet->plain);
+    sheet->plain[sheet->count] = nullptr;
     return sheet->cells[sheet->count++] = array_new(length, 1);
+}
+
+/* Appends a cell. `plain` can be NULL. */
+__attribute__((format(printf, 3, 0))) static void append_formatted_cell(struct sheet *sheet,
+                                                                        const char *plain,
+                                                                        const char *format,
+                                                                        va_list arguments)
+{
+    va_list copy;
+    va_copy(copy, arguments);
+    int length = vsnprintf(NULL, 0, format, copy);
+    va_end(copy);
+    assert(length >= 0);
+    size_t size = (size_t)length + SPARE_BYTES;
+    char *cell = append_empty_cell(sheet, size);
+    (void)vsnprintf(cell, size, format, arguments);
+    (void)text_shown(cell, cell, size);
+    if (plain) {
+        size = strlen(plain) + SPARE_BYTES;
+        char *shown = sheet->plain[sheet->count - 1] = array_new(size, 1);
+        (void)text_shown(plain, shown, size);
+    }
 }
 
 void sheet_add(struct sheet *sheet, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    int length = vsnprintf(NULL, 0, format, arguments);
+    append_formatted_cell(sheet, nullptr, format, arguments);
     va_end(arguments);
-    assert(length >= 0);
-    size_t size = (size_t)length + 16; /* hiding a password can lengthen the text */
-    char *cell = append_empty_cell(sheet, size);
+}
+
+void sheet_add_with_option(struct sheet *sheet, const char *plain, const char *format, ...)
+{
+    va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(cell, size, format, arguments);
+    append_formatted_cell(sheet, plain, format, arguments);
     va_end(arguments);
-    (void)text_shown(cell, cell, size);
 }
 
 void sheet_add_column(struct sheet *sheet, const char *upper, const char *lower)
@@ -45,7 +71,21 @@ void sheet_add_column(struct sheet *sheet, const char *upper, const char *lower)
 void sheet_append(struct sheet *sheet, const struct sheet *more)
 {
     for (uint32_t i = 0; i < more->count; i++)
-        sheet_add(sheet, "%s", more->cells[i]);
+        sheet_append_cell(sheet, more, i);
+}
+
+void sheet_append_cell(struct sheet *sheet, const struct sheet *more, uint32_t i)
+{
+    sheet_add_with_option(sheet, more->plain[i], "%s", more->cells[i]);
+}
+
+void sheet_append_for_page(struct sheet *sheet, const struct sheet *more)
+{
+    for (uint32_t i = 0; i < more->count; i++) {
+        const char *text = more->plain[i] ? more->plain[i] : more->cells[i];
+        if (*text)
+            sheet_add(sheet, "%s", text);
+    }
 }
 
 /* Copies what a line of the terminal shows in a column, and returns its width. Lines 0 and 1 have
@@ -111,8 +151,11 @@ void sheet_write_json(FILE *out, const struct sheet *sheet)
 
 void sheet_clear(struct sheet *sheet)
 {
-    for (uint32_t i = 0; i < sheet->count; i++)
+    for (uint32_t i = 0; i < sheet->count; i++) {
         free(sheet->cells[i]);
+        free(sheet->plain[i]);
+    }
     free(sheet->cells);
+    free(sheet->plain);
     *sheet = (struct sheet){.count = 0};
 }

@@ -21,6 +21,12 @@ __attribute__((format(printf, 2, 3))) static void append(char text[REPORT_VERDIC
     va_end(arguments);
 }
 
+static void append_given_verdict(char text[REPORT_VERDICT_MAX], const struct result *row)
+{
+    append(text, "%s%s", row->verdict,
+           row->advises_until ? "; pass an --until that is later than --halt" : "");
+}
+
 static const char *get_separator(const char *text)
 {
     return *text ? "; " : "";
@@ -168,7 +174,7 @@ static void append_upgrade_outcome(char text[REPORT_VERDICT_MAX], const struct r
 {
     char length[WORDS_MAX];
     if (row->verdict[0])
-        append(text, "%s", row->verdict);
+        append_given_verdict(text, row);
     else if (report_explain_fatal_votes(row))
         append(text, "the chain stops for good, since %s", row->stopped_why);
     else if (row->chain_stopped_for_good && row->cut_short)
@@ -202,7 +208,7 @@ const char *report_verdict(const struct result *row, char text[REPORT_VERDICT_MA
     char a[WORDS_MAX], b[WORDS_MAX];
     text[0] = '\0';
     if (row->verdict[0]) {
-        append(text, "%s", row->verdict);
+        append_given_verdict(text, row);
         return text;
     }
     if (row->upgrade.kind[0]) {

@@ -240,6 +240,8 @@ static void copy_explanation(const struct config_key *key, char about[ABOUT_MAX]
     static const char *const shorter[][2] = {
         {"genesis", "the file with the validators and their voting powers"},
         {"validators", "validators in the set"},
+        {"want", "validators that have an agent"},
+        {"scenario", "a scenario file, or a built-in scenario"},
         {"strategy", "who decides when a node stops"},
         {"no-agent", "their operators work by hand"},
         {"bad-version", "how often the new version exits, hangs or does not sign"},
@@ -389,6 +391,6 @@ void describe_idle_options(const char *const reasons[KEYS_MAX], struct basis *ba
             noted[k] = true;
         }
         if (used)
-            sheet_add(&basis->notes, "%s: without effect %s", options, reasons[i]);
+            sheet_add_with_option(&basis->notes, "", "%s: without effect %s", options, reasons[i]);
     }
 }

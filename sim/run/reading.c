@@ -18,9 +18,9 @@ static const char *explain_guess(const struct sim_config *c, const struct genesi
     if (g->told || config_given(c, "chain"))
         return "";
     if (c->chain != CHAIN_OPEN)
-        return ", since all have the power it gives (otherwise pass --chain)";
-    return equal ? ", since their power is neither KIRA's 1 nor DCL's 10 (otherwise pass --chain)"
-                 : ", since their powers differ (otherwise pass --chain)";
+        return ", since all have the power it gives";
+    return equal ? ", since their power is neither KIRA's 1 nor DCL's 10"
+                 : ", since their powers differ";
 }
 
 static void describe_validators(const struct sim_config *c, const struct genesis *g,
@@ -51,10 +51,13 @@ static void describe_validators(const struct sim_config *c, const struct genesis
                        g->record_count - c->members);
     if (most != least)
         (void)snprintf(largest, sizeof largest, "the heaviest %s", heaviest);
-    sheet_add(sentences, "%s: %" PRIu32 " validator%s%s%s, %s with %s %%, by %s%s", g->chain_id,
-              c->members, words_plural(c->members), outside, down_text, largest,
-              words_fixed(share, 100 * (double)most / total, 1), rules[c->chain],
-              explain_guess(c, g));
+    char text[2 * GENESIS_MONIKER_MAX + 400];
+    (void)snprintf(text, sizeof text, "%s: %" PRIu32 " validator%s%s%s, %s with %s %%, by %s%s",
+                   g->chain_id, c->members, words_plural(c->members), outside, down_text, largest,
+                   words_fixed(share, 100 * (double)most / total, 1), rules[c->chain],
+                   explain_guess(c, g));
+    sheet_add_with_option(sentences, text, "%s%s", text,
+                          *explain_guess(c, g) ? " (otherwise pass --chain)" : "");
 }
 
 static void describe_column(const struct network_reading *reading, struct sheet *sentences)
@@ -125,6 +128,12 @@ static void describe_left_out(const struct network_reading *reading, const char 
     free(listed);
 }
 
+/* Adds a note, which on the terminal continues with advice on an option. */
+static void add_advised_note(struct sheet *notes, const char *note, const char *advice)
+{
+    sheet_add_with_option(notes, note, "%s; %s", note, advice);
+}
+
 /* Adds the notes on what might be wrong with the source, or with the rules that it is played by. */
 static void add_doubts(const struct sim_config *c, const struct genesis *g,
                        const struct network_reading *reading, struct sheet *notes)
@@ -143,19 +152,21 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   ", such as '%s'; each counts as a validator, so remove any that is listed twice",
                   reading->repeats, reading->repeated);
     if (reading->known.zones > 0 && !config_given(c, "sleep") && c->sleep[0] != c->sleep[1])
-        sheet_add(notes,
-                  "the table has time zones, so operators sleep from 23:00 to 7:00, which can add "
-                  "hours to work by hand; --sleep sets other hours");
+        add_advised_note(
+            notes,
+            "the table has time zones, so operators sleep from 23:00 to 7:00, which can add "
+            "hours to work by hand",
+            "--sleep sets other hours");
     if (reading->unknown_zones)
         sheet_add(notes,
                   "time zones that are not understood, and are drawn by chance: %" PRIu32
                   ", such as '%s'; write them like UTC+1",
                   reading->unknown_zones, reading->unknown_zone);
     if (c->quiet && reading->left_out_count && !c->node[0])
-        sheet_add(notes,
-                  "rows that are left out: %" PRIu32
-                  "; the rows, the page and a run without --quiet list them",
-                  reading->left_out_count);
+        sheet_add_with_option(notes, "",
+                              "rows that are left out: %" PRIu32
+                              "; the rows, the page and a run without --quiet list them",
+                              reading->left_out_count);
     if (reading->min_validators > c->members && !c->min_validators && c->chain != CHAIN_OPEN)
         sheet_add(notes,
                   "the chain's min_validators is %" PRIu64 ", above the %" PRIu32
@@ -167,11 +178,12 @@ static void add_doubts(const struct sim_config *c, const struct genesis *g,
                   "upgrade stops the chain for good",
                   c->absent.paused + c->absent.jailed);
     if (c->takes_pauses)
-        sheet_add(notes, "this looks like a Cosmos chain, but is played by KIRA's rules, since the "
-                         "options need a chain that can pause validators; --chain cosmos shows "
-                         "which one does");
+        add_advised_note(notes,
+                         "this looks like a Cosmos chain, but is played by KIRA's rules, since the "
+                         "options need a chain that can pause validators",
+                         "--chain cosmos shows which one does");
     else if (g->told && c->chain != g->kind)
-        sheet_add(notes, "--chain: the genesis is of a different kind of chain");
+        sheet_add_with_option(notes, "", "--chain: the genesis is of a different kind of chain");
 }
 
 /* Lists the paused and jailed validators of a genesis, whose votes decide whether KIRA survives an
@@ -197,20 +209,23 @@ static void add_option_doubts(const struct sim_config *c, struct sheet *notes)
     bool no_agents =
         c->agents >= 0 ? c->agents == 0 : config_part(c->no_agent, c->members) == c->members;
     if (c->late.is_repeated && !c->vary[0].key[0])
-        sheet_add(notes, "--late: only the last one counts; name several validators as in A,B:2h");
+        sheet_add_with_option(
+            notes, "", "--late: only the last one counts; name several validators as in A,B:2h");
     for (uint32_t i = 0; config_key(i) && !c->vary[0].key[0]; i++)
         if (c->replaced_lists & config_get_list(config_key(i)))
-            sheet_add(notes, "--%s: only the last one counts; name several validators as in A,B",
-                      config_key(i)->name);
+            sheet_add_with_option(
+                notes, "", "--%s: only the last one counts; name several validators as in A,B",
+                config_key(i)->name);
     if ((c->lists & LIST_LOST) && c->lost == 0)
-        sheet_add(notes, "--lost: it names no validator in the set");
+        sheet_add_with_option(notes, "", "--lost: it names no validator in the set");
     if ((c->lists & LIST_NO_AGENT) && !(c->no_agent > 0))
-        sheet_add(notes, "--no-agent: it names no validator in the set");
+        sheet_add_with_option(notes, "", "--no-agent: it names no validator in the set");
     if (c->lost > c->members)
-        sheet_add(notes, "--lost: there are only %" PRIu32 " validators, and all are lost",
-                  c->members);
+        sheet_add_with_option(notes, "",
+                              "--lost: there are only %" PRIu32 " validators, and all are lost",
+                              c->members);
     if (no_agents && !c->upgrade.kind && !config_given(c, "people") && !c->vary[0].key[0])
-        sheet_add(notes, "nobody restarts, since no validator has an agent; "
+        add_advised_note(notes, "nobody restarts, since no validator has an agent",
                          "--people says when operators do it by hand");
 }
 

@@ -174,7 +174,7 @@ static void append_new_sentences(struct sheet *sheet, const struct sheet *more)
         while (k < sheet->count && strcmp(sheet->cells[k], more->cells[i]) != 0)
             k++;
         if (k == sheet->count)
-            sheet_add(sheet, "%s", more->cells[i]);
+            sheet_append_cell(sheet, more, i);
     }
 }
 

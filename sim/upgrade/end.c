@@ -346,9 +346,9 @@ static void finish_before_halt(struct network *net)
     r->upgrade.attempt = -1;
     r->makespan_s = r->upgrade.standstill_s = r->upgrade.reboots_s = -1;
     r->lower_bound_s = ms_to_seconds(network_shortest_halt_ms(net));
+    r->advises_until = r->cut_short;
     if (r->cut_short)
-        snprintf(r->verdict, sizeof r->verdict,
-                 "the simulation ended before the halt; pass an --until that is later than --halt");
+        snprintf(r->verdict, sizeof r->verdict, "the simulation ended before the halt");
 }
 
 void network_finish_result(struct network *net)

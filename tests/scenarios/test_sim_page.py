@@ -44,6 +44,8 @@ KINDS = {
     "late": "--genesis names.csv --upgrade switch --late 0,1,2,4,5,6:1h",
     "grid": "--genesis names.csv --upgrade switch --vary no-agent=10%,50% --runs 20",
     "halt": "--validators 20 --strategy all-at-once",
+    "early": "--validators 7 --upgrade switch --until 10m --want 5 --hostile 0",
+    "short": "--chain cosmos --validators 20 --until 20m --slashing 10000,5% --runs 2",
     "stuck": "--validators 7 --upgrade switch --lost 3 --strategy draw",
 }
 
@@ -143,6 +145,11 @@ class Drawn(unittest.TestCase):
             for word in words:
                 self.assertIn(word, text, kind)
 
+    def test_only_the_command_names_an_option(self) -> None:
+        for kind in KINDS:
+            text = self.drawn(kind)["text"]
+            self.assertNotRegex(text.partition("Repeat this")[0], "--[a-z]", kind)
+
     def test_under_the_pointer(self) -> None:
         picture, bar = self.drawn("cosmos")["tips"]
         self.assertRegex(
@@ -183,12 +190,14 @@ class InBrowser(unittest.TestCase):
                         )
             self.assertEqual(browser.complaints, [])
 
-    def compare(self, browser: Browser, words: str) -> tuple[str, str]:
+    def compare(self, browser: Browser, words: str, status: int = 0) -> tuple[str, str]:
         """Asserts that the headlines of the page and the terminal have the same figures. Returns
         the terminal's text, and the class of the page's headline."""
         page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.html")
         line = [STAGGER, "sim", *words.split(), "--html", page]
-        said = subprocess.run(line, capture_output=True, text=True, check=True).stdout
+        done = subprocess.run(line, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, status, done.stderr)
+        said = done.stdout
         browser.open(page.as_uri())
         browser.until(f"location.href == '{page.as_uri()}' && !!document.querySelector('h1')")
         headline, kind = browser.evaluate(
@@ -231,7 +240,8 @@ class InBrowser(unittest.TestCase):
                 ("chat", "--upgrade fork --runs 2"),
             ):
                 self.compare(browser, f"--validators 20 --strategy {strategy} {words}")
-                browser.look_at_widths(f"whose-{strategy}")
+                page = browser.look_at_widths(f"whose-{strategy}")
+                self.assertNotIn("assumes that every validator has an agent", page)
                 text, top = browser.evaluate(read)
                 self.assertRegex(text, f"^Without stagger.* {strategy}")
                 self.assertLess(top, browser.evaluate("document.querySelector('h1').offsetTop"))
@@ -242,7 +252,7 @@ class InBrowser(unittest.TestCase):
         with Browser() as browser:
             for words, has_held in (("--no-agent 40%", True), ("--lost 12", False)):
                 upgrade = f"--chain cosmos --validators 20 --upgrade switch {words}"
-                said, _ = self.compare(browser, upgrade)
+                said, _ = self.compare(browser, upgrade, 0 if has_held else 5)
                 for text in (said, browser.evaluate("document.body.innerText")):
                     self.assertEqual("floor held" in text, has_held, text)
                     self.assertIn("66.7 % is needed", text)
