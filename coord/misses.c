@@ -4,12 +4,15 @@
 #include <assert.h>
 
 #define CEASED_BLOCKS 10
+#define CEASED_RUN_BLOCKS 3
 #define CEASED_MS 30000
 #define WINDOW_BLOCKS 20
 #define WINDOW_MS 120000
 #define SPAN_MS 60000
 #define GAP_MAX_MS 10000
 #define LONG_BLOCKS 200
+#define STRAY_BLOCKS 2
+#define STRAY_SHARE 10
 
 static uint64_t count_kept_blocks(const struct misses *misses)
 {
@@ -28,20 +31,21 @@ static struct misses_tally tally_window(const struct misses *misses)
 {
     struct misses_tally tally = {.blocks = 0};
     int64_t age_ms = 0, last_miss_age_ms = 0;
-    bool is_next_missed = false;
+    uint32_t run = 0;
     for (uint64_t back = 0; back < count_kept_blocks(misses) && !tally.is_full; back++) {
         const struct misses_entry entry = get_entry(misses, back);
         bool is_missed = entry.vote == MISSES_ABSENT;
         if (!is_missed && entry.vote != MISSES_VOTED)
             continue;
-        if (tally.blocks++ == 0)
-            tally.is_latest_missed = is_missed;
+        run = is_missed ? run + 1 : 0;
+        if (run == ++tally.blocks)
+            tally.latest_run = run;
+        if (run > tally.longest_run)
+            tally.longest_run = run;
         if (is_missed && tally.missed++ == 0)
             last_miss_age_ms = age_ms;
         if (is_missed)
             tally.span_ms = age_ms - last_miss_age_ms;
-        tally.runs += is_missed && !is_next_missed;
-        is_next_missed = is_missed;
         age_ms += entry.gap_ms;
         tally.is_full = (tally.blocks >= WINDOW_BLOCKS && age_ms >= WINDOW_MS) ||
                         tally.blocks == MISSES_BLOCKS_KEPT;
@@ -57,9 +61,10 @@ static enum misses_answer decide_answer(const struct misses *misses)
     if (2 * tally->missed <= tally->blocks || 2 * tally->missed <= WINDOW_BLOCKS ||
         tally->span_ms < SPAN_MS)
         return MISSES_FEW;
-    if (tally->runs > 1)
+    const uint32_t further = tally->missed - tally->longest_run;
+    if (further > STRAY_BLOCKS && further * STRAY_SHARE >= tally->blocks)
         return MISSES_RECURRING;
-    return tally->is_latest_missed ? MISSES_IN_A_ROW : MISSES_FEW;
+    return tally->latest_run == tally->longest_run ? MISSES_IN_A_ROW : MISSES_FEW;
 }
 
 /* Returns the time of block production between the latest block and one at `time`. */
@@ -108,15 +113,34 @@ bool misses_are_sparse(const struct misses *misses)
     return 5 * missed < blocks;
 }
 
+/* Returns how many blocks the window's last run of missed ones has. */
+static uint32_t measure_last_run(const struct misses *misses)
+{
+    uint32_t run = 0;
+    for (uint64_t back = 0; back < count_kept_blocks(misses) && run < misses->tally.missed;
+         back++) {
+        const uint8_t vote = get_entry(misses, back).vote;
+        if (vote == MISSES_VOTED && run > 0)
+            break;
+        run += vote == MISSES_ABSENT;
+    }
+    return run;
+}
+
 bool misses_have_ceased(const struct misses *misses)
 {
+    const struct misses_tally *tally = &misses->tally;
+    const uint32_t last_run = measure_last_run(misses);
+    const bool is_one_outage = last_run > 0 && last_run == tally->longest_run &&
+                               4 * (tally->missed - last_run) < tally->blocks;
     int64_t span_ms = 0;
     for (uint64_t back = 0; back < count_kept_blocks(misses); back++) {
         const struct misses_entry entry = get_entry(misses, back);
         if (entry.vote != MISSES_VOTED)
             return false;
         span_ms += entry.gap_ms;
-        if (back + 1 >= CEASED_BLOCKS && span_ms >= CEASED_MS)
+        if (is_one_outage ? back + 1 >= CEASED_RUN_BLOCKS
+                          : back + 1 >= CEASED_BLOCKS && span_ms >= CEASED_MS)
             return true;
     }
     return false;

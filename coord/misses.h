@@ -16,6 +16,8 @@
  *   X1 blocks that were not seen change nothing, and neither does the passing of time.
  *   X2 a single run that has ended is over. relapse.h says what becomes of the next one's alert.
  *   X3 after 20 blocks out of the set, the earlier ones are forgotten.
+ *   X4 next to the longest run, two missed blocks or under a tenth of the window are no further run.
+ *      Healthy validators miss so many, above all just after their return.
  *
  * Example: blocks take a second, and a node stalls for 35 seconds in every 43. The answer is
  * RECURRING 69 seconds after the first stall has begun, and until 90 seconds after the last one.
@@ -47,10 +49,9 @@ struct misses_block {
 /* The sums of the window. */
 struct misses_tally {
     uint32_t blocks, missed;
-    uint32_t runs;   /* of missed blocks in a row */
-    int64_t span_ms; /* from the first missed block to the last */
-    bool is_full;    /* enough blocks are known for a whole window */
-    bool is_latest_missed;
+    uint32_t longest_run, latest_run; /* in missed blocks; the latter is 0 after a vote */
+    int64_t span_ms;                  /* from the first missed block to the last */
+    bool is_full;                     /* enough blocks are known for a whole window */
 };
 
 struct misses {
@@ -82,7 +83,8 @@ bool misses_are_frequent(const struct misses *misses);
 bool misses_are_sparse(const struct misses *misses);
 
 /* Returns whether the validator has voted in each of the latest 10 blocks, and in all of the last
- * half minute. That does not change the answer. */
+ * half minute. Three blocks are enough after what was mainly one outage: without the longest run,
+ * under a quarter of the window is missed. That does not change the answer. */
 bool misses_have_ceased(const struct misses *misses);
 
 /* Returns how many of the blocks above `height` lack the validator's vote, with those of planned

@@ -113,8 +113,43 @@ static void a_single_run_is_over_with_the_first_vote(void **state)
     take_blocks(MISSES_VOTED, 2, 6000);
     assert_int_equal(misses.answer, MISSES_FEW);
     assert_true(misses_are_frequent(&misses));
+    take_blocks(MISSES_ABSENT, 2, 6000);
+    assert_int_equal(misses.answer, MISSES_FEW);
     take_blocks(MISSES_ABSENT, 1, 6000);
     assert_int_equal(misses.answer, MISSES_RECURRING);
+}
+
+static void stray_misses_make_no_outage_recur(void **)
+{
+    begin_chain(SECOND_MS);
+    take_blocks(MISSES_ABSENT, 1, SECOND_MS);
+    take_blocks(MISSES_VOTED, 10, SECOND_MS);
+    take_blocks(MISSES_ABSENT, 70, SECOND_MS);
+    assert_int_equal(misses.answer, MISSES_IN_A_ROW);
+    for (int stray = 0; stray < 5; stray++) {
+        take_blocks(MISSES_VOTED, 1, SECOND_MS);
+        assert_int_equal(misses.answer, MISSES_FEW);
+        take_blocks(MISSES_ABSENT, 2, SECOND_MS);
+        assert_int_equal(misses.answer, MISSES_FEW);
+    }
+    take_blocks(MISSES_ABSENT, 1, SECOND_MS);
+    assert_int_equal(misses.answer, MISSES_RECURRING);
+}
+
+static void an_outage_soon_after_a_restart_ceases_with_three_votes(void **)
+{
+    begin_chain(SECOND_MS);
+    take_blocks(MISSES_ABSENT, 20, SECOND_MS);
+    take_blocks(MISSES_VOTED, 10, SECOND_MS);
+    take_blocks(MISSES_ABSENT, 70, SECOND_MS);
+    take_blocks(MISSES_VOTED, 2, SECOND_MS);
+    assert_false(misses_have_ceased(&misses));
+    take_blocks(MISSES_VOTED, 1, SECOND_MS);
+    assert_true(misses_have_ceased(&misses));
+    assert_int_equal(misses.answer, MISSES_RECURRING);
+    take_blocks(MISSES_ABSENT, 35, SECOND_MS);
+    take_blocks(MISSES_VOTED, 10, SECOND_MS);
+    assert_false(misses_have_ceased(&misses));
 }
 
 static void planned_work_counts_only_towards_jail(void **state)
@@ -212,6 +247,8 @@ int main(void)
         cmocka_unit_test(a_crash_and_a_tenth_at_random_are_few),
         cmocka_unit_test(half_of_the_blocks_are_not_most),
         cmocka_unit_test(a_single_run_is_over_with_the_first_vote),
+        cmocka_unit_test(stray_misses_make_no_outage_recur),
+        cmocka_unit_test(an_outage_soon_after_a_restart_ceases_with_three_votes),
         cmocka_unit_test(planned_work_counts_only_towards_jail),
         cmocka_unit_test(neither_work_nor_a_short_absence_ends_it),
         cmocka_unit_test(a_halt_is_no_time_of_production),
