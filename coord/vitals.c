@@ -79,6 +79,9 @@ static void take_event(struct vitals *vitals, const struct vitals_event *event)
     case VITALS_PROCESS:
         vitals_take_process(vitals, event->process);
         break;
+    case VITALS_PROCESS_AGE:
+        vitals->run.process_ms = vitals->now_ms - event->age_ms;
+        break;
     case VITALS_START:
         vitals_take_start(vitals);
         break;

@@ -133,7 +133,8 @@ enum vitals_change {
 struct vitals_run {
     uint64_t number;
     enum vitals_origin origin;
-    int64_t began_ms; /* 0: before the agent's start */
+    int64_t began_ms;   /* 0: before the agent's start */
+    int64_t process_ms; /* when the process of such a run began; 0: not known */
     enum vitals_stage stage;
     int64_t stage_ms;
     int64_t ended_ms;
@@ -149,7 +150,9 @@ struct vitals_run {
     int64_t asked_ms, heard_ms; /* of the latest question that has ended */
     int64_t answered_ms;
     struct vitals_answer answer;
-    int64_t height_ms; /* since when it has shown that height */
+    struct vitals_answer status; /* its latest answer that was more than a block, */
+    int64_t status_ms;           /* and when that came, or else its first answer */
+    int64_t height_ms;           /* since when it has shown that height */
     int64_t rose_ms;
     uint64_t first_height; /* of the first of its answers in a row that has had a block */
     int64_t back_ms;       /* its first answer after it was down in the present outage */
@@ -266,7 +269,8 @@ struct vitals_signing {
 struct vitals_outage {
     int64_t since_ms;     /* 0: there is none */
     struct instant since; /* the same by the wall clock */
-    uint64_t height;      /* the chain's latest block then; 0: not known */
+    struct instant ended; /* when a run has last ended in it; that is not stored */
+    uint64_t height;      /* the chain's latest block at the later of those; 0: not known */
     bool was_down;        /* the node has given no answer at some time */
     bool was_critical;
 };

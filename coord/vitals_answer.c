@@ -4,8 +4,9 @@
 
 #include "coord/vitals_internal.h"
 
-constexpr int64_t LOST_MS = 30000;  /* a longer silence is more than a lost answer */
-constexpr int64_t ALONE_MS = 30000; /* in which a node that has started finds its peers */
+constexpr int64_t LOST_MS = 30000;           /* a longer silence is more than a lost answer */
+constexpr int64_t ALONE_MS = 30000;          /* in which a node that has started finds its peers */
+constexpr int64_t SYNC_PRESUMED_MS = 120000; /* since its status; the clock can be wrong instead */
 
 uint64_t vitals_mark_question(const struct vitals *vitals)
 {
@@ -98,6 +99,37 @@ static void take_latest_block(struct vitals *vitals, const struct vitals_answer 
     take_answer(vitals, &answer);
 }
 
+static void take_whole_status(struct vitals *vitals, const struct vitals_answer *status)
+{
+    vitals->run.status = *status;
+    vitals->run.status_ms = vitals->now_ms;
+    take_answer(vitals, status);
+}
+
+/* Returns whether a node that shows only this block has to be taken for one that catches up. A run
+ * begins with that, until its status, a recent block or its peers show otherwise. */
+static bool might_catch_up(const struct vitals *vitals, struct dated_block block)
+{
+    const struct vitals_run *run = &vitals->run;
+    const bool was_in_sync = run->answered_ms != 0 && !run->answer.is_catching_up;
+    const bool is_recent =
+        instant_since(vitals->now, block.time) < vitals_get_limit_ms(vitals, VITALS_STILL_LIMIT);
+    const bool is_level =
+        block.height == run->answer.block.height && vitals_are_peers_level(vitals);
+    if (was_in_sync || is_recent || is_level)
+        return false;
+    return vitals_is_recent(vitals, run->status_ms, SYNC_PRESUMED_MS);
+}
+
+static void take_block_for_status(struct vitals *vitals, const struct vitals_answer *block)
+{
+    struct vitals_answer answer = *block;
+    if (vitals->run.status_ms == 0)
+        vitals->run.status_ms = vitals->now_ms;
+    answer.is_catching_up |= might_catch_up(vitals, block->block);
+    take_answer(vitals, &answer);
+}
+
 static void take_silence(struct vitals *vitals, const struct vitals_event *event)
 {
     struct vitals_run *run = &vitals->run;
@@ -119,13 +151,15 @@ static void take_status(struct vitals *vitals, const struct vitals_event *event)
     if (event->question.asked_ms < run->asked_ms ||
         (event->kind == VITALS_LATEST_BLOCK && !run->answers))
         return;
-    if (event->kind == VITALS_ANSWER && vitals_has_run_ended(vitals))
+    if (event->kind != VITALS_SILENCE && vitals_has_run_ended(vitals))
         vitals_infer_run(vitals);
     run->asked_ms = event->question.asked_ms;
     run->heard_ms = vitals->now_ms;
     run->awaited_ms = 0;
     if (event->kind == VITALS_ANSWER)
-        take_answer(vitals, event->answer);
+        take_whole_status(vitals, event->answer);
+    else if (event->kind == VITALS_BLOCK_FOR_STATUS)
+        take_block_for_status(vitals, event->answer);
     else if (event->kind == VITALS_LATEST_BLOCK)
         take_latest_block(vitals, event->answer);
     else
@@ -210,7 +244,7 @@ void vitals_take_news_of_run(struct vitals *vitals, const struct vitals_event *e
     if (event->question.mark != vitals_mark_question(vitals))
         return;
     if (event->kind == VITALS_ANSWER || event->kind == VITALS_LATEST_BLOCK ||
-        event->kind == VITALS_SILENCE)
+        event->kind == VITALS_BLOCK_FOR_STATUS || event->kind == VITALS_SILENCE)
         take_status(vitals, event);
     else if (event->kind == VITALS_APPLICATION_SILENCE)
         vitals->run.is_application_silent = true;

@@ -276,6 +276,13 @@ bool vitals_is_anyone_beyond(const struct vitals *vitals)
                                               get_reported_block(vitals, VITALS_PEERS) > own);
 }
 
+bool vitals_has_own_wrong_hash(const struct vitals *vitals)
+{
+    const bool might_have_halted = vitals->run.answers && !vitals_is_left_behind(vitals) &&
+                                   vitals->course.kind == VERDICT_CHAIN_MOVES;
+    return vitals_get_failure_kind(vitals) == FAILURE_WRONG_HASH && !might_have_halted;
+}
+
 bool vitals_are_peers_level(const struct vitals *vitals)
 {
     const struct vitals_run *run = &vitals->run;
@@ -284,8 +291,9 @@ bool vitals_are_peers_level(const struct vitals *vitals)
     const bool were_asked = vitals->course.asked_ms > run->height_ms &&
                             !vitals_is_recent(vitals, vitals->course.first_asked_ms, ANSWER_MS) &&
                             !vitals_is_recent(vitals, run->height_ms, wait_ms);
-    return run->answers && were_asked && vitals->course.reports[VITALS_PEERS].height < ahead &&
-           vitals_find_head(vitals) < ahead;
+    const bool is_anyone_ahead =
+        vitals->course.reports[VITALS_PEERS].height >= ahead || vitals_find_head(vitals) >= ahead;
+    return run->answers && were_asked && !is_anyone_ahead && vitals_measure_alone_ms(vitals) == 0;
 }
 
 bool vitals_is_node_resting(const struct vitals *vitals)

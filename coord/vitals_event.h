@@ -14,6 +14,7 @@ enum vitals_event_kind {
 
     /* These come from the driver. */
     VITALS_PROCESS,
+    VITALS_PROCESS_AGE, /* of a node that the agent has found running */
     VITALS_START,
     VITALS_STOP,
     VITALS_EXIT,
@@ -21,7 +22,8 @@ enum vitals_event_kind {
     /* These come from the node, and carry their question. */
     VITALS_ASKED,
     VITALS_ANSWER,
-    VITALS_LATEST_BLOCK, /* it has shown that in place of its status */
+    VITALS_LATEST_BLOCK,     /* it was asked for that in place of its status */
+    VITALS_BLOCK_FOR_STATUS, /* it has failed to tell its status, and shown only a block */
     VITALS_SILENCE,
     VITALS_APPLICATION,
     VITALS_APPLICATION_SILENCE,
@@ -75,6 +77,7 @@ struct vitals_event {
             struct vitals_halt halt;
         } recalled;
         struct vitals_process process;
+        int64_t age_ms;
         enum vitals_exit_kind exit;
         const struct vitals_answer *answer; /* its block has a height and a time */
         struct {

@@ -23,21 +23,30 @@ static bool is_in_set(const struct vitals *vitals)
 
 /* --- evidence --- */
 
+/* Returns the chain's latest block, or 0 if the agent can still be reading those of a stall. */
+static uint64_t find_current_height(const struct vitals *vitals)
+{
+    return vitals_is_within(vitals, vitals->stall_ms, VITALS_STILL_LIMIT)
+               ? 0
+               : vitals->course.head.height;
+}
+
 static void end_outage(struct vitals *vitals)
 {
     vitals->outage = (struct vitals_outage){};
     vitals->worked_ms = vitals->now_ms;
 }
 
-/* Returns whether the latest signature was made after the outage began. The next blocks after an
- * exit still carry the node's last votes. A fork's heights are lower, and clocks can differ, so
- * either the height or the time is enough. */
+/* Returns whether the latest signature was made after the outage began, and after each end of a run
+ * in it. The next blocks after an exit still carry the node's last votes. A fork's heights are lower,
+ * and clocks can differ, so either the height or the time is enough. */
 static bool is_signature_after_outage(const struct vitals *vitals)
 {
     const struct vitals_outage *outage = &vitals->outage;
     const struct vitals_signatures *signatures = &vitals->signatures;
+    const struct instant failed = outage->ended.ms != 0 ? outage->ended : outage->since;
     return (outage->height > 0 && signatures->evidence.height > outage->height + LAST_VOTES) ||
-           signatures->voted_after.ms > outage->since.ms;
+           signatures->voted_after.ms > failed.ms;
 }
 
 void vitals_take_signatures(struct vitals *vitals, struct dated_block block,
@@ -66,6 +75,8 @@ void vitals_take_sync(struct vitals *vitals, bool has_risen)
     const bool is_taken_by_run = has_risen && answer->block.height > vitals->run.first_height;
     if (is_taken_by_run && vitals->facts.role != VITALS_VALIDATOR)
         end_outage(vitals);
+    if (is_taken_by_run && vitals->outage.since_ms != 0 && vitals->outage.height == 0)
+        vitals->outage.height = find_current_height(vitals);
 }
 
 int64_t vitals_measure_evidence_ms(const struct vitals *vitals)
@@ -241,7 +252,13 @@ void vitals_begin_outage(struct vitals *vitals, int64_t since_ms)
         since_ms = vitals->worked_ms;
     vitals->outage = (struct vitals_outage){.since_ms = since_ms,
                                             .since = {vitals->now.ms - (vitals->now_ms - since_ms)},
-                                            .height = vitals->course.head.height};
+                                            .height = find_current_height(vitals)};
+}
+
+void vitals_note_end_in_outage(struct vitals *vitals)
+{
+    vitals->outage.ended = vitals->now;
+    vitals->outage.height = find_current_height(vitals);
 }
 
 /* Notes the blocks for which no signature was due, because the node was not meant to give one. */

@@ -89,6 +89,8 @@ void vitals_take_sync(struct vitals *vitals, bool has_risen);
 void vitals_take_latest_commit(struct vitals *vitals, uint64_t height, bool has_vote);
 /* Begins an outage at this time, unless one stands. */
 void vitals_begin_outage(struct vitals *vitals, int64_t since_ms);
+/* Notes that the run has just ended in the outage, so that only a later signature ends that. */
+void vitals_note_end_in_outage(struct vitals *vitals);
 void vitals_judge_outage(struct vitals *vitals);
 
 #endif

@@ -12,6 +12,8 @@
 const struct vitals_answer *vitals_get_answer(const struct vitals *vitals);
 const struct vitals_application *vitals_get_application(const struct vitals *vitals);
 uint64_t vitals_get_height(const struct vitals *vitals);
+/* Returns the latest answer with the node's key, power, port and moniker, or else one of zeros. */
+const struct vitals_answer *vitals_get_status(const struct vitals *vitals);
 
 /* Returns whether any run has answered this agent. */
 bool vitals_has_any_answer(const struct vitals *vitals);
@@ -90,8 +92,8 @@ int64_t vitals_measure_start_ms(const struct vitals *vitals);
 /* Returns how long the run has had to show that it works: since it has begun to answer in the present
  * outage, or else since its start. A slow start thus takes nothing from that time. */
 int64_t vitals_measure_chance_ms(const struct vitals *vitals);
-/* Returns whether the run has not answered yet, and was started less than `usual_ms` ago. A restart
- * would only begin that work again. */
+/* Returns whether the run has not answered yet, and began less than `usual_ms` ago, even if that was
+ * before the agent's start. A restart would only begin that work again. */
 bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms);
 /* Returns how long the run has lasted, as far as this agent has seen it. */
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals);
@@ -142,7 +144,11 @@ bool vitals_is_far_behind(const struct vitals *vitals);
 bool vitals_stands_far_behind(const struct vitals *vitals);
 /* Returns whether others have any block that the node has not stored. */
 bool vitals_is_anyone_beyond(const struct vitals *vitals);
-/* Returns whether the node's peers were asked for their heights, and none is far ahead. */
+/* Returns whether the node has a wrong hash that can count against its version. A chain that has
+ * halted with the node seems to move for a moment longer, so a running node has to be left behind. */
+bool vitals_has_own_wrong_hash(const struct vitals *vitals);
+/* Returns whether the node's peers were asked for their heights, and none is far ahead. A node that
+ * is known to lack peers is level with no one. */
 bool vitals_are_peers_level(const struct vitals *vitals);
 /* Returns whether the chain rests at the node's block. A stuck node looks the same, so the others
  * must have been asked since it has shown that block. */

@@ -16,6 +16,7 @@ static void begin_run(struct vitals *vitals, enum vitals_origin origin, int64_t 
 {
     struct vitals_run ended = vitals->run;
     ended.answer = *vitals_get_answer(vitals);
+    ended.status = *vitals_get_status(vitals);
     ended.application = *vitals_get_application(vitals);
     ended.failure = *vitals_get_failure(vitals);
     ended.complaint = *vitals_get_complaint(vitals);
@@ -37,12 +38,15 @@ static void note_lack_of_answers(struct vitals *vitals)
 static void end_run(struct vitals *vitals, enum vitals_sign sign)
 {
     struct vitals_run *run = &vitals->run;
-    if (!vitals_has_run_ended(vitals))
-        run->ended_ms = vitals->now_ms;
+    const bool was_running = !vitals_has_run_ended(vitals);
     run->answers = run->has_told_version = run->vote.is_in_halt = false;
     run->awaited_ms = run->peers_counted_ms = run->busy_ms = 0;
     vitals_take_sign(vitals, sign);
     note_lack_of_answers(vitals);
+    if (!was_running)
+        return;
+    run->ended_ms = vitals->now_ms;
+    vitals_note_end_in_outage(vitals);
 }
 
 /* A node that is started again and again, while nothing comes of that, stays in one run. Otherwise
@@ -154,6 +158,13 @@ void vitals_forget_failures(struct vitals *vitals)
 const struct vitals_answer *vitals_get_answer(const struct vitals *vitals)
 {
     return vitals->run.answered_ms != 0 ? &vitals->run.answer : &vitals->previous.answer;
+}
+
+const struct vitals_answer *vitals_get_status(const struct vitals *vitals)
+{
+    static const uint8_t untold[ADDRESS_SIZE];
+    const bool is_told = memcmp(vitals->run.status.address, untold, sizeof untold) != 0;
+    return is_told ? &vitals->run.status : &vitals->previous.status;
 }
 
 const struct vitals_application *vitals_get_application(const struct vitals *vitals)

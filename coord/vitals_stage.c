@@ -73,13 +73,28 @@ void vitals_take_sign(struct vitals *vitals, enum vitals_sign sign)
     vitals->run.stage_ms = vitals->now_ms;
 }
 
-/* Returns the sign of a node that gives no answer. At a boot, systemd or Docker starts the node
- * together with the agent, so a process that was found can be opening too. */
+/* Returns when the run began, even if that was before the agent's start, or 0 if that is not known. */
+static int64_t find_beginning_ms(const struct vitals_run *run)
+{
+    return run->began_ms != 0 ? run->began_ms : run->process_ms;
+}
+
+/* Returns whether a process that the agent has found can be opening. At a boot, systemd or Docker
+ * starts the node together with the agent. An old process is opening only while its port is closed. */
+static bool might_found_process_open(const struct vitals *vitals)
+{
+    const struct vitals_run *run = &vitals->run;
+    const bool is_old =
+        run->process_ms != 0 && !vitals_is_within(vitals, run->process_ms, VITALS_START_LIMIT);
+    return vitals->process.state >= VITALS_PROCESS_STARTING &&
+           (!is_old || run->silence == VITALS_SILENCE_CLOSED);
+}
+
+/* Returns the sign of a node that gives no answer. */
 static enum vitals_sign read_silence(const struct vitals *vitals)
 {
     const struct vitals_run *run = &vitals->run;
-    const bool is_started =
-        run->origin != VITALS_FROM_BEFORE || vitals->process.state >= VITALS_PROCESS_STARTING;
+    const bool is_started = run->origin != VITALS_FROM_BEFORE || might_found_process_open(vitals);
     const bool is_open = run->answered_ms != 0 || run->silence == VITALS_SILENCE_FOREIGN;
     return is_started && !is_open ? VITALS_SIGN_NOT_OPEN : VITALS_SIGN_NO_ANSWER;
 }
@@ -128,7 +143,8 @@ int64_t vitals_measure_chance_ms(const struct vitals *vitals)
 
 bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms)
 {
-    return vitals->run.stage == VITALS_OPENING && vitals_measure_start_ms(vitals) < usual_ms;
+    return vitals->run.stage == VITALS_OPENING &&
+           vitals_is_recent(vitals, find_beginning_ms(&vitals->run), usual_ms);
 }
 
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals)
@@ -138,8 +154,10 @@ int64_t vitals_measure_watched_run_ms(const struct vitals *vitals)
 
 bool vitals_is_starting(const struct vitals *vitals)
 {
+    const int64_t began_ms = find_beginning_ms(&vitals->run);
     return vitals->run.stage == VITALS_OPENING &&
-           vitals_measure_watched_run_ms(vitals) < vitals_get_limit_ms(vitals, VITALS_START_LIMIT);
+           vitals_is_within(vitals, began_ms != 0 ? began_ms : vitals->opened_ms,
+                            VITALS_START_LIMIT);
 }
 
 int64_t vitals_measure_unanswered_ms(const struct vitals *vitals)

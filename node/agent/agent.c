@@ -120,7 +120,7 @@ static bool has_new_key(const struct agent *agent)
         !agent_is_ready(agent) || agent_in_set(agent))
         return false;
     const struct view *view = agent_view(agent);
-    uint32_t shown = agent->vitals.run.answers ? view_find(view, vitals_get_answer(&agent->vitals)->address) : VALIDATOR_NONE;
+    uint32_t shown = agent->vitals.run.answers ? view_find(view, vitals_get_status(&agent->vitals)->address) : VALIDATOR_NONE;
     return shown != VALIDATOR_NONE && shown != agent->core.self &&
            view_in_set(view, shown, height_after(view_head(view), 1)) &&
            agent->node.step == STEP_NONE;

@@ -55,7 +55,7 @@ static void find_place(const struct agent *agent, struct arming_facts *facts)
                                                   view_validator(view, agent->core.self));
     }
     if (!is_member)
-        facts->place = vitals_get_answer(&agent->vitals)->address[0];
+        facts->place = vitals_get_status(&agent->vitals)->address[0];
 }
 
 static bool is_held_by_operator(const struct agent *agent)

@@ -39,7 +39,7 @@ static bool node_contradicts_identity(const struct agent *agent)
         return false;
     if (agent->feed && vitals_has_any_answer(&agent->vitals))
         return feed_ended(agent->feed) == FEED_FORK || agent->vitals.facts.feed.has_conflict ||
-               !agent_is_own_validator(agent, vitals_get_answer(&agent->vitals)->address);
+               !agent_is_own_validator(agent, vitals_get_status(&agent->vitals)->address);
     return facts->status_at.known && facts->status_at.endpoint == 0 &&
            (strcmp(facts->status.chain_id, agent->self.chain_id) != 0 ||
             !agent_is_own_validator(agent, facts->status.address));

@@ -217,7 +217,7 @@ static enum node_patience choose_patience(const struct agent *agent)
 static bool has_own_key(const struct agent *agent)
 {
     static const uint8_t untold[ADDRESS_SIZE];
-    const uint8_t *address = agent->vitals.run.answer.address;
+    const uint8_t *address = agent->vitals.run.status.address;
     const enum coord_state state = agent->core.memory.state;
     const bool is_away = state >= COORD_PAUSED && state <= COORD_SETTLING;
     return agent_is_follower(agent) || (agent_is_own_validator(agent, address) &&

@@ -250,7 +250,7 @@ json_t *precheck_find_doubt(const struct agent *agent, const struct agent_reques
     if (!is_request_checked(agent, request))
         return NULL;
     struct finding worst = check_home(agent, false);
-    check_node_rpc_port(&worst, agent->settings, agent->vitals.run.answer.rpc_port);
+    check_node_rpc_port(&worst, agent->settings, agent->vitals.run.status.rpc_port);
     return worst.result == RESULT_WARNING ? json_text(worst.text) : NULL;
 }
 

@@ -261,7 +261,7 @@ static void list_data_losses(const struct agent *agent, const char *name, uint64
     else
         json_array_append_new(losses, json_string("the node has to catch up from there"));
     json_array_append_new(losses, describe_jail(agent));
-    if (vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED)
+    if (vitals_does_halt_stand(&agent->vitals))
         json_array_append_new(losses, json_string("the node's WAL is lost too, so the validator "
                                                   "cannot sign the rounds of this halt again"));
 }

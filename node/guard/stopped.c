@@ -84,7 +84,7 @@ static void follow_answers(struct agent *agent, struct stopped_signs *signs)
 {
     const struct vitals_run *run = &agent->vitals.run;
     bool answers = run->answers && strcmp(run->answer.chain_id, agent->self.chain_id) == 0 &&
-                   agent_is_own_validator(agent, run->answer.address) &&
+                   agent_is_own_validator(agent, run->status.address) &&
                    !(guard_signs_elsewhere(agent) && key_is_answer_foreign(agent));
     if (signs->answers && !answers) /* the rises so far were from before its exit */
         signs->rose_ms = signs->rose_before_ms = 0;

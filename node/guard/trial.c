@@ -269,15 +269,6 @@ static bool is_version_untried(const struct agent *agent)
            vitals_find_executed_height(&agent->vitals) <= agent->vitals.run.first_height;
 }
 
-/* Returns whether the node has a wrong hash that can count against its version. A chain that has
- * halted with the node seems to move for a moment longer, so a running node has to be left behind. */
-static bool has_own_wrong_hash(const struct vitals *vitals)
-{
-    const bool might_have_halted = vitals->run.answers && !vitals_is_left_behind(vitals) &&
-                                   vitals_judge_chain(vitals) == VERDICT_CHAIN_MOVES;
-    return vitals_get_failure_kind(vitals) == FAILURE_WRONG_HASH && !might_have_halted;
-}
-
 /* Collects what is observed of the node and the chain now, for the verdict on the version. */
 static struct verdict_sight gather_verdict_facts(struct agent *agent, const struct coord_node *node)
 {
@@ -304,7 +295,7 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
                  !vitals_is_signer_away(&agent->vitals) &&
                  node_progress_is_active(&trial->works, runtime_pid(agent->runtime),
                                          place_home(agent->settings)),
-        .has_wrong_hash = has_own_wrong_hash(&agent->vitals),
+        .has_wrong_hash = vitals_has_own_wrong_hash(&agent->vitals),
         .has_logged_failure = vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE,
         .has_wrong_key = answers && !node->key_matches && !node->catching_up,
         .is_in_set = !is_follower && !is_paused && (!agent_is_ready(agent) || agent_in_set(agent)),

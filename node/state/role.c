@@ -6,7 +6,7 @@
 const uint8_t *role_get_node_address(const struct agent *agent)
 {
     static const uint8_t untold[ADDRESS_SIZE];
-    const uint8_t *address = vitals_get_answer(&agent->vitals)->address;
+    const uint8_t *address = vitals_get_status(&agent->vitals)->address;
     return memcmp(address, untold, ADDRESS_SIZE) != 0 ? address : NULL;
 }
 
@@ -16,7 +16,7 @@ bool role_is_node_in_set(const struct agent *agent)
     if (!agent_is_follower(agent) || !address)
         return false;
     if (!agent_is_ready(agent))
-        return agent->vitals.run.answers && agent->vitals.run.answer.voting_power > 0;
+        return agent->vitals.run.answers && vitals_get_status(&agent->vitals)->voting_power > 0;
     const struct view *view = agent_view(agent);
     uint32_t validator = view_find(view, address);
     return validator != VALIDATOR_NONE &&

@@ -55,7 +55,7 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
         return reason_format(code, true,
                              "this node does not answer: start it, or correct chain.node");
     if (!node->key_matches && agent->feed &&
-        memcmp(vitals_get_answer(&agent->vitals)->address, untold, sizeof untold) == 0)
+        memcmp(agent->vitals.run.status.address, untold, sizeof untold) == 0)
         return reason_format(code, false,
                              "this node shows blocks, but not yet which key it signs with");
     if (!node->key_matches)

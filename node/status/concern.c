@@ -75,6 +75,8 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
 struct concerns *concerns_collect(const struct agent *agent)
 {
     struct concerns *all = concerns_collect_for_alerts(agent);
+    concerns_show_standing_outage(agent, all);
+    sort_by_urgency(all);
     concerns_show_open_page(agent, all);
     return all;
 }

@@ -141,6 +141,9 @@ void concerns_repeat_for_kind(struct concerns *all, struct concern original,
 /* Adds to `all` an outage that a repair or a restart of the agent would hide, the last alarm, and a
  * node that keeps dying. Call it after the checks that know causes. */
 void concerns_check_outage(const struct agent *agent, struct concerns *all);
+/* Keeps the shown list critical until evidence ends an outage that has been critical (C6). It changes
+ * no alert, and the list has to be sorted again. */
+void concerns_show_standing_outage(const struct agent *agent, struct concerns *all);
 /* Adds to the sorted list that an alert stays open after a relapse, or that a critical one is open
  * although no problem is listed. */
 void concerns_show_open_page(const struct agent *agent, struct concerns *all);

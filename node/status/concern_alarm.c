@@ -82,6 +82,18 @@ static void explain_silent_node(const struct agent *agent, struct problem *probl
     problem_advise(problem, remedy_advise_log(agent->settings));
 }
 
+/* Returns how long there has been no evidence. An agent that has seen none knows only the outage's
+ * beginning, or else its own. */
+static int64_t measure_silence_ms(const struct vitals *vitals)
+{
+    const int64_t evidence_ms = vitals_measure_evidence_ms(vitals),
+                  outage_ms = vitals->outage.since_ms;
+    if (evidence_ms != VITALS_NEVER)
+        return evidence_ms;
+    return zclock_mono() -
+           (outage_ms != 0 && outage_ms < vitals->opened_ms ? outage_ms : vitals->opened_ms);
+}
+
 /* Reports that the evidence is overdue. Until the alarm rings, that is a warning which is not sent,
  * and it advises nothing: the node might only be slow to answer. */
 static void report_overdue_evidence(const struct agent *agent, struct concerns *all)
@@ -89,10 +101,8 @@ static void report_overdue_evidence(const struct agent *agent, struct concerns *
     bool is_sentry = vitals_is_follower(&agent->vitals), rings = alarm_pages(&agent->alarm);
     enum problem_code unproven = is_sentry ? PROBLEM_SYNC_UNPROVEN : PROBLEM_SIGNING_UNPROVEN;
     struct problem problem = problem_make(rings ? unproven : PROBLEM_NOT_CHECKED_YET);
-    int64_t silent_ms = vitals_measure_evidence_ms(&agent->vitals);
+    int64_t silent_ms = measure_silence_ms(&agent->vitals);
     char took[INPUT_DURATION_MAX];
-    if (silent_ms == ALARM_NEVER)
-        silent_ms = zclock_mono() - agent->vitals.opened_ms;
     problem_explain(&problem, "there has been no sign for %s",
                     concern_format_duration(silent_ms, took));
     if (rings) {
@@ -153,6 +163,41 @@ void concerns_check_alarm(const struct agent *agent, struct concerns *all)
         add_time_to_jail(agent, &cause->problem);
     if (rings)
         cause->settle_ms = 0;
+}
+
+/* Returns the most urgent concern of a sorted list that says why the node does not work, or NULL. */
+static struct concern *find_any_cause(const struct agent *agent, struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (explains_silence(agent, &all->list[i]) || all->list[i].is_recovering)
+            return &all->list[i];
+    return NULL;
+}
+
+static struct concern *report_standing_outage(const struct agent *agent, struct concerns *all)
+{
+    const bool is_sentry = vitals_is_follower(&agent->vitals);
+    struct problem problem =
+        problem_make_because(is_sentry ? PROBLEM_SYNC_UNPROVEN : PROBLEM_SIGNING_UNPROVEN,
+                             "nothing shows yet that its outage is over");
+    problem_advise(&problem, remedy_advise_log(agent->settings));
+    concerns_make_room_for_case(all, problem.code, "");
+    return concern_add(agent, all, MESSAGE_CRITICAL, problem);
+}
+
+/* An upgrade has its own levels, and a spare that signs can be seen only by the group. */
+void concerns_show_standing_outage(const struct agent *agent, struct concerns *all)
+{
+    const struct vitals_outage *outage = &agent->vitals.outage;
+    const bool is_shown = all->count > 0 && all->list[0].level == MESSAGE_CRITICAL;
+    const bool is_upgrading = agent->instance.suspended || agent_node_or_chain_is_upgrading(agent);
+    if (!outage->was_critical || is_shown || is_upgrading || status_does_spare_sign(agent))
+        return;
+    struct concern *cause = find_any_cause(agent, all);
+    if (!cause)
+        cause = report_standing_outage(agent, all);
+    cause->level = MESSAGE_CRITICAL;
+    cause->since_ms = outage->since.ms;
 }
 
 void concerns_add_page_before_jail(const struct agent *agent, struct concerns *all)

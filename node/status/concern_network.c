@@ -85,6 +85,14 @@ static void add_own_part_in_halt(const struct agent *agent, struct problem *prob
                                                                      advise_undo(agent))));
 }
 
+/* Adds that no one confirms the halt any more. A node that is cut off would not see its end. */
+static void add_lack_of_witnesses(const struct agent *agent, struct problem *problem)
+{
+    problem_explain(problem, "others have confirmed that, but too few of them answer now");
+    status_explain_peers(agent, problem);
+    problem_advise(problem, advice_say("if the chain makes blocks again, " CHECK_PEERS));
+}
+
 /* Explains that the whole chain has stopped, and whom to call. The last commits show only who was
  * down before, so the votes for the next block are preferred. */
 static struct problem explain_stopped_chain(const struct agent *agent)
@@ -92,6 +100,8 @@ static struct problem explain_stopped_chain(const struct agent *agent)
     struct problem problem = problem_make(PROBLEM_CHAIN_STOPPED);
     problem_explain(&problem, "no block has come after block %" PRIu64,
                     view_head(agent_view(agent)).n);
+    if (!vitals_is_halt_proven(&agent->vitals))
+        add_lack_of_witnesses(agent, &problem);
     add_own_part_in_halt(agent, &problem);
     problem_advise(&problem, advice_say("%skeep this node running, and contact the other operators",
                                         problem.step_count > 0 ? "otherwise " : ""));
@@ -180,8 +190,9 @@ static struct problem explain_no_blocks(const struct agent *agent)
         return explain_node_left_behind(agent, head, theirs);
     if (vitals_is_node_executing(&agent->vitals))
         return explain_busy_node(agent);
-    return vitals_is_halt_proven(&agent->vitals) ? explain_stopped_chain(agent)
-                                                 : explain_unclear_silence(agent, head);
+    const bool has_halted =
+        vitals_is_halt_proven(&agent->vitals) || vitals_does_halt_stand(&agent->vitals);
+    return has_halted ? explain_stopped_chain(agent) : explain_unclear_silence(agent, head);
 }
 
 /* Returns for how long no block has come, if that is too long, or else 0. On a chain that can idle

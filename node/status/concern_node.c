@@ -213,9 +213,10 @@ static void check_node_blocks(const struct agent *agent, struct concerns *all)
     const struct vitals_answer *own = &agent->vitals.run.answer;
     if (!agent->vitals.run.answers)
         return;
-    bool is_other_key = !agent_is_own_validator(agent, own->address);
-    if (is_other_key && chain_record_at(agent_facts(agent), own->address))
-        report_wrong_key(agent, own, all);
+    const struct vitals_answer *told = &agent->vitals.run.status;
+    bool is_other_key = !agent_is_own_validator(agent, told->address);
+    if (is_other_key && chain_record_at(agent_facts(agent), told->address))
+        report_wrong_key(agent, told, all);
     else if (is_other_key)
         report_unknown_key(agent, all);
     if (agent->vitals.facts.feed.has_conflict)

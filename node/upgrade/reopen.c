@@ -93,7 +93,7 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
            memcmp(members[self].address, agent->self.validator, ADDRESS_SIZE) != 0)
         self++;
     if (members && count > 0 && agent_is_follower(agent) && !agent->group)
-        self = vitals_get_answer(&agent->vitals)->address[0] % count;
+        self = vitals_get_status(&agent->vitals)->address[0] % count;
     bool out = members && self == count && !agent_in_set(agent);
     free(members);
     return out || (self >= turn.first && self < turn.end);

@@ -35,7 +35,7 @@ struct commit_vote {
 static struct commit_vote read_vote(const struct agent *agent, const struct rpc_answer *answer)
 {
     const uint8_t *address =
-        agent->self.known ? agent->self.validator : vitals_get_answer(&agent->vitals)->address;
+        agent->self.known ? agent->self.validator : vitals_get_status(&agent->vitals)->address;
     struct reply_commit reply;
     struct fault ignored;
     if (answer->outcome != RPC_OK || !reply_commit(answer->result, &reply, &ignored))

@@ -1,5 +1,6 @@
 /* Tells the vitals of the node's starts, stops and exits. The drivers `command` and `none` see none
  * of those, so they are inferred from the node's port and from the locks of its databases. */
+#include "node/base/identity.h"
 #include "node/base/recent.h"
 #include "node/home/databases.h"
 #include "node/home/places.h"
@@ -87,6 +88,21 @@ static int find_node_process(const struct agent *agent)
 {
     const char *home = place_home(agent->settings);
     return home ? databases_find_holder(home) : 0;
+}
+
+/* The driver's process can be a supervisor, which is older than its node. */
+void writer_date_found_process(struct agent *agent)
+{
+    const struct vitals_run *run = &agent->vitals.run;
+    const bool is_undated = run->began_ms == 0 && run->process_ms == 0 && run->answered_ms == 0;
+    if (!agent->runtime || !is_undated || agent->vitals.process.state < VITALS_PROCESS_STARTING)
+        return;
+    const int holder = find_node_process(agent);
+    struct identity process;
+    if (identity_of(holder > 0 ? holder : runtime_pid(agent->runtime), &process))
+        writer_take_event(agent, (struct vitals_event){.kind = VITALS_PROCESS_AGE,
+                                                       .age_ms = zclock_time() -
+                                                                 identity_find_start_ms(&process)});
 }
 
 bool writer_sees_process(const struct agent *agent)

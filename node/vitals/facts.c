@@ -13,7 +13,7 @@ static bool is_follower(const struct agent *agent)
     if (agent->self.known)
         return agent_is_follower(agent);
     return settings_role(agent->settings) != ROLE_VALIDATOR &&
-           vitals_get_answer(&agent->vitals)->voting_power == 0;
+           vitals_get_status(&agent->vitals)->voting_power == 0;
 }
 
 /* Returns whether the validator is known to be out of the set: by the view if that has the latest
@@ -120,7 +120,7 @@ void writer_refresh_facts(struct agent *agent)
         .is_left_alone = agent->writer.is_left_alone,
         .needs_peers = needs_peers(agent),
         .cannot_sign = agent->guard.signing.needs_restart ||
-                       (agent->self.known && !agent_is_own_validator(agent, run->answer.address)),
+                       (agent->self.known && !agent_is_own_validator(agent, run->status.address)),
         .pace = measure_pace(agent),
         .feed = describe_feed(agent)};
     add_signing_facts(agent, &facts);

@@ -26,7 +26,8 @@ static uint64_t read_height(const json_t *object)
     return height > 0 ? (uint64_t)height : 0;
 }
 
-static void recall(struct agent *agent, struct vitals_outage outage, struct vitals_halt halt)
+static void recall_outage_and_halt(struct agent *agent, struct vitals_outage outage,
+                                   struct vitals_halt halt)
 {
     writer_take_event(agent,
                       (struct vitals_event){.kind = VITALS_RECALL, .recalled = {outage, halt}});
@@ -42,16 +43,16 @@ void writer_load_file(struct agent *agent)
                                                        .was_down = in_bool(outage, "down"),
                                                        .was_critical = in_bool(outage, "critical")};
     agent->writer.file.halt = (struct vitals_halt){read_height(halt), read_since(halt)};
-    recall(agent, agent->writer.file.outage, agent->writer.file.halt);
+    recall_outage_and_halt(agent, agent->writer.file.outage, agent->writer.file.halt);
     json_decref(kept);
 }
 
 void writer_adopt_outage(struct agent *agent, struct instant since)
 {
     if (!agent->writer.file.exists)
-        recall(agent,
-               (struct vitals_outage){.since = since, .was_down = true, .was_critical = true},
-               agent->vitals.course.halt);
+        recall_outage_and_halt(
+            agent, (struct vitals_outage){.since = since, .was_down = true, .was_critical = true},
+            agent->vitals.course.halt);
 }
 
 static json_t *build_outage_json(const struct vitals_outage *outage)
@@ -75,7 +76,7 @@ static bool has_outage_changed(const struct vitals_outage *saved,
                                const struct vitals_outage *outage)
 {
     return saved->since.ms != outage->since.ms || saved->was_down != outage->was_down ||
-           saved->was_critical != outage->was_critical;
+           saved->was_critical != outage->was_critical || saved->height != outage->height;
 }
 
 void writer_save_file(struct agent *agent)

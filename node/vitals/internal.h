@@ -6,6 +6,8 @@
 
 /* Ends the run if a driver that sees no exits has missed one. */
 void writer_infer_exit(struct agent *agent);
+/* Finds the age of a process that the agent has found running, and that has yet to answer. */
+void writer_date_found_process(struct agent *agent);
 
 void writer_listen_to_node(struct agent *agent);
 void writer_poll_questions(struct agent *agent);

@@ -26,6 +26,7 @@ static enum vitals_silence classify_failure(enum rpc_failure failure)
 static void take_silence(struct agent *agent, const struct rpc_answer *answer,
                          enum vitals_silence kind, const char *why, const char *chain_id)
 {
+    writer_date_found_process(agent);
     writer_take_answer(
         agent, answer,
         (struct vitals_event){.kind = VITALS_SILENCE, .silence = {kind, why, chain_id}});
@@ -81,7 +82,8 @@ static void hear_status(struct agent *agent, const struct rpc_answer *answer)
                         agent->self.chain_id);
         take_silence(agent, answer, VITALS_SILENCE_FOREIGN, fault.text, status.chain_id);
     } else {
-        take_status(agent, answer, VITALS_ANSWER, &status);
+        take_status(agent, answer, status.head_only ? VITALS_BLOCK_FOR_STATUS : VITALS_ANSWER,
+                    &status);
     }
 }
 

@@ -14,7 +14,7 @@
 constexpr int64_t ASK_ON_TRIAL_MS = 1000;
 constexpr int64_t ASK_MS = 5000;
 constexpr int64_t ASK_AT_REST_MS = 60000;
-constexpr int64_t COUNT_MS = 30000; /* between two questions for the number of peers */
+constexpr int64_t COUNT_MS = 30000; /* between two questions to a node that has some peers */
 constexpr int64_t CONFIG_MS = 60000;
 constexpr int64_t OLD_BLOCKS = 10;
 constexpr uint64_t AHEAD_BLOCKS = 3;
@@ -47,7 +47,8 @@ static void poll_peer_count(struct agent *agent)
     const struct vitals_run *run = &agent->vitals.run;
     if (!run->answers)
         all->count_asked_ms = 0;
-    if (!run->answers || all->count_ticket != 0 || is_recent(run->peers_counted_ms, COUNT_MS) ||
+    const int64_t fresh_ms = vitals_measure_alone_ms(&agent->vitals) > 0 ? ASK_MS : COUNT_MS;
+    if (!run->answers || all->count_ticket != 0 || is_recent(run->peers_counted_ms, fresh_ms) ||
         is_recent(all->count_asked_ms, COUNT_MS))
         return;
     all->count_asked_ms = zclock_mono();

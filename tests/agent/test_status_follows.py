@@ -2,6 +2,7 @@
 virtual clock, on which a sleep only lets the time pass in which nothing may happen."""
 
 import base64
+import json
 import os
 import signal
 import socket
@@ -28,6 +29,7 @@ from tests.support.protobuf import field
 WINDOW = 400  # of which the chain forgives half
 HALF = "5" + "0" * 17  # as the SDK writes it
 SLOW_START_S = 150
+START_S = 10
 
 
 def list_remedies(status: dict[str, Any]) -> list[str]:
@@ -118,6 +120,103 @@ class SlowStart(Case):
         wait_for_status(
             agent, lambda status: "stagger reboot" in list_remedies(status), "a restart", 330
         )
+
+
+class Outage(Case):
+    def setUp(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        self.broken = self.net.home / "broken"
+        add_to_start(
+            self.home / "cosmovisor/genesis/bin/node",
+            f"[ ! -e {self.broken} ] || exit 1; sleep {START_S}",
+        )
+
+    def start_signing_agent(self, more: dict[str, str | None] | None = None) -> Agent:
+        agent = self.start_agent(more)
+        wait_for_status(agent, lambda status: status["verdict"]["word"] == "OK", "it is OK")
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+        return agent
+
+    def break_node(self, agent: Agent) -> None:
+        self.broken.touch()
+        os.kill(self.net.pid(0), signal.SIGKILL)
+        time.sleep(70)
+        self.assertEqual(agent.status()["verdict"]["word"], "CRITICAL")
+
+    def count_signatures(self, after: int) -> int:
+        own = json.loads((self.home / "config/priv_validator_key.json").read_text())["address"]
+        return sum(
+            one["validator_address"] == own
+            for height in range(after + 1, self.net.height(1) + 1)
+            for one in self.net.call(1, "block", height=str(height))["block"]["last_commit"][
+                "signatures"
+            ]
+        )
+
+    def check_only_signature_ends_it(self, agent: Agent) -> None:
+        height = self.net.height(1)
+        status = poll(
+            lambda: (status := agent.status())["verdict"]["word"] != "CRITICAL" and status,
+            "it is not critical",
+            200,
+            0.2,
+        )
+        self.assertIn(self.count_signatures(height), range(1, 6), (status, agent.tail()))
+
+    def test_a_new_agent_takes_no_frozen_node_for_one_that_starts(self) -> None:
+        agent = self.start_signing_agent({"chain.others": None})
+        time.sleep(70)
+        frozen = self.net.pid(0)
+        os.kill(frozen, signal.SIGSTOP)
+        self.addCleanup(os.kill, frozen, signal.SIGCONT)
+        agent.kill()
+        agent.start()
+        looks = watch_status(agent, 40)
+        for status in looks:
+            self.assertNotIn("node-starting", list_codes(status))
+        self.assertIn("stagger reboot", list_remedies(looks[-1]), looks[-1])
+
+    def test_a_repair_while_the_agent_is_off_lowers_no_level(self) -> None:
+        agent = self.start_signing_agent()
+        self.break_node(agent)
+        agent.stop()
+        self.broken.unlink()
+        status = agent.start().until(lambda status: status["concerns"], "it knows")
+        self.assertNotIn(" 0ms", str(status["concerns"]))
+        self.check_only_signature_ends_it(agent)
+
+    def test_nor_do_the_signatures_that_a_frozen_agent_has_yet_to_read(self) -> None:
+        agent = self.start_signing_agent()
+        agent.signal(signal.SIGSTOP)
+        time.sleep(20)
+        os.kill(self.net.pid(0), signal.SIGKILL)
+        time.sleep(70)
+        agent.signal(signal.SIGCONT)
+        wait_for_status(agent, lambda status: status["verdict"]["word"] == "CRITICAL", "it shows")
+        self.check_only_signature_ends_it(agent)
+
+    def test_nor_does_the_end_of_a_maintenance(self) -> None:
+        agent = self.start_signing_agent()
+        self.break_node(agent)
+        type_line(agent, "stagger pause --reason repair")
+        time.sleep(10)
+        self.broken.unlink()
+        type_line(agent, "stagger unpause --force")
+        self.check_only_signature_ends_it(agent)
+
+    def test_a_status_that_fails_hides_no_wrong_key(self) -> None:
+        def show_other_key(_: dict[str, Any], status: dict[str, Any]) -> dict[str, Any]:
+            return status | {"validator_info": self.net.call(1, "status")["validator_info"]}
+
+        proxy = self.enterContext(Proxy(self.net.urls[0]))
+        agent = self.start_signing_agent({"chain.node": proxy.here})
+        proxy.changes["status"] = show_other_key
+        wait_for_code(agent, "key-changed")
+        proxy.changes["status"] = lambda *_: {}
+        for status in watch_status(agent, 90):
+            self.assertIn("key-changed", list_codes(status))
+        del proxy.changes["status"]
+        wait_for_status(agent, lambda status: not status["concerns"], "its key is back")
 
 
 class FirstBack(halts.AtHeight):

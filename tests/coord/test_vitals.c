@@ -124,6 +124,94 @@ static void a_stall_makes_only_a_running_node_unseen(void **)
          {MOVE_STALL, VITALS_EXITED, OUTAGE});
 }
 
+/* A new agent finds a process of this age, which gives no answer. */
+static void find_silent_process(int64_t age_ms, enum vitals_move silence)
+{
+    vitals_world_begin(&world, VITALS_VALIDATOR, false);
+    vitals_world_play(&world, MOVE_SUPERVISOR_START);
+    vitals_world_pass_event(&world,
+                            (struct vitals_event){.kind = VITALS_PROCESS_AGE, .age_ms = age_ms});
+    vitals_world_play(&world, silence);
+}
+
+static void a_process_that_is_found_has_only_the_rest_of_its_start(void **)
+{
+    constexpr int64_t USUAL_MS = 300000;
+    find_silent_process(100000, MOVE_TIMEOUT);
+    assert_int_equal(world.vitals.run.stage, VITALS_UNANSWERED);
+    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+
+    find_silent_process(100000, MOVE_CLOSED_PORT);
+    assert_false(vitals_is_starting(&world.vitals));
+    assert_true(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    find_silent_process(USUAL_MS, MOVE_CLOSED_PORT);
+    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+
+    find_silent_process(50000, MOVE_TIMEOUT);
+    assert_true(vitals_is_starting(&world.vitals));
+    PLAY({MOVE_WAIT, VITALS_UNANSWERED, OUTAGE});
+}
+
+/* --- a block in place of the status --- */
+
+static void show_only_block(int64_t age_ms)
+{
+    const struct vitals_answer block = {
+        .block = {.height = ++world.node_height, .time = {world.vitals.now.ms - age_ms}}};
+    vitals_world_pass_event(
+        &world, (struct vitals_event){.kind = VITALS_BLOCK_FOR_STATUS, .answer = &block});
+}
+
+static void a_block_in_place_of_the_status_erases_no_key(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    const struct vitals_answer status = {
+        .block = world.vitals.run.answer.block, .address = {7}, .voting_power = 10};
+    vitals_world_pass_event(&world,
+                            (struct vitals_event){.kind = VITALS_ANSWER, .answer = &status});
+    show_only_block(0);
+    assert_int_equal(vitals_get_height(&world.vitals), world.node_height);
+    assert_int_equal(world.vitals.run.status.address[0], 7);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE});
+    show_only_block(0);
+    assert_int_equal(world.vitals.run.stage, VITALS_FOLLOWING);
+    assert_int_equal(world.vitals.run.status.address[0], 0);
+    assert_int_equal(vitals_get_status(&world.vitals)->voting_power, 10);
+}
+
+static void restart_sentry_behind_proxy(void)
+{
+    settle(VITALS_FOLLOWER, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE});
+    show_only_block(60000);
+    show_only_block(50000);
+    PLAY({MOVE_NONE, VITALS_SYNCING, OUTAGE});
+}
+
+static void an_old_block_in_place_of_the_status_ends_no_sync(void **)
+{
+    restart_sentry_behind_proxy();
+    show_only_block(1000);
+    PLAY({MOVE_NONE, VITALS_FOLLOWING, FINE});
+    show_only_block(60000);
+    PLAY({MOVE_NONE, VITALS_FOLLOWING, FINE});
+
+    /* In a halt no block is recent. */
+    restart_sentry_behind_proxy();
+    world.chain_height = world.node_height--;
+    vitals_world_play(&world, MOVE_OTHERS_STAND);
+    vitals_world_play(&world, MOVE_WAIT);
+    show_only_block(60000);
+    assert_int_equal(world.vitals.run.stage, VITALS_FOLLOWING);
+
+    /* Nor is any by a clock that is ahead. */
+    restart_sentry_behind_proxy();
+    for (int i = 0; i < 10; i++)
+        vitals_world_play(&world, MOVE_WAIT);
+    show_only_block(60000);
+    PLAY({MOVE_NONE, VITALS_FOLLOWING, FINE});
+}
+
 /* --- runs --- */
 
 static void an_answer_from_before_an_exit_is_dropped(void **)
@@ -169,6 +257,79 @@ static void a_vote_from_before_the_exit_ends_no_outage(void **)
     PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_SIGNED, VITALS_EXITED, OUTAGE},
          {MOVE_AGENT_RESTART, VITALS_UNSEEN, OUTAGE}, {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE},
          {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
+}
+
+/* The agent reads a signed block, which a clock has dated so long ago. */
+static void read_signed_block(int64_t age_ms)
+{
+    const struct instant time = {world.vitals.now.ms - age_ms};
+    vitals_world_pass_event(
+        &world, (struct vitals_event){
+                    .kind = VITALS_BLOCK,
+                    .block = {{.height = ++world.chain_height, .time = time}, time, true, true}});
+}
+
+/* The node has signed on, and then died, while the agent was frozen. */
+static void find_exit_after_stall(void)
+{
+    settle(VITALS_VALIDATOR, false);
+    world.now_ms += 70000;
+    PLAY({MOVE_STALL, VITALS_UNSEEN, OUTAGE}, {MOVE_EXIT, VITALS_EXITED, OUTAGE},
+         {MOVE_PAGE, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE});
+    for (int64_t age_ms = 70000; age_ms > 50000; age_ms -= 1000)
+        read_signed_block(age_ms);
+    assert_true(world.vitals.outage.was_critical);
+}
+
+static void the_signatures_of_a_stall_end_no_later_outage(void **)
+{
+    find_exit_after_stall();
+    PLAY({MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE});
+    read_signed_block(0);
+    assert_int_equal(list_findings(&world.vitals), FINE);
+
+    /* By a clock that is ahead, only the heights show which signature is new. */
+    find_exit_after_stall();
+    PLAY({MOVE_WAIT, VITALS_OPENING, OUTAGE}, {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE});
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(list_findings(&world.vitals), OUTAGE);
+        read_signed_block(40000);
+    }
+    assert_int_equal(list_findings(&world.vitals), FINE);
+}
+
+static void a_wrong_hash_is_the_nodes_own_only_once_it_is_left_behind(void **)
+{
+    const struct vitals_failure wrong = {.line.kind = FAILURE_WRONG_HASH};
+    const enum vitals_move sequels[] = {MOVE_OTHERS_RISE, MOVE_EXIT};
+    for (size_t i = 0; i < sizeof sequels / sizeof *sequels; i++) {
+        settle(VITALS_VALIDATOR, false);
+        vitals_world_pass_event(&world,
+                                (struct vitals_event){.kind = VITALS_FAILURE, .failure = &wrong});
+        for (int second = 0; second < 4; second++) {
+            vitals_world_play(&world, MOVE_OTHERS_STAND);
+            assert_false(vitals_has_own_wrong_hash(&world.vitals));
+        }
+        vitals_world_play(&world, sequels[i]);
+        assert_true(vitals_has_own_wrong_hash(&world.vitals));
+        vitals_world_play(&world, MOVE_PANIC);
+        assert_false(vitals_has_own_wrong_hash(&world.vitals));
+    }
+}
+
+static void a_node_without_peers_is_level_with_no_one(void **)
+{
+    settle(VITALS_VALIDATOR, true);
+    world.facts.needs_peers = true;
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE});
+    vitals_world_pass_event(&world, (struct vitals_event){.kind = VITALS_PEER_COUNT});
+    PLAY({MOVE_NONE, VITALS_FOLLOWING, OUTAGE}, {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_WAIT, VITALS_FOLLOWING, OUTAGE});
+    vitals_world_pass_event(&world,
+                            (struct vitals_event){.kind = VITALS_PEER_COUNT, .peer_count = 1});
+    assert_int_equal(list_findings(&world.vitals), FINE);
 }
 
 static void a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt(void **)
@@ -395,11 +556,17 @@ int main(void)
         cmocka_unit_test(a_slow_start_leaves_the_run_its_whole_chance),
         cmocka_unit_test(a_node_is_stuck_only_if_others_continue),
         cmocka_unit_test(a_stall_makes_only_a_running_node_unseen),
+        cmocka_unit_test(a_process_that_is_found_has_only_the_rest_of_its_start),
+        cmocka_unit_test(a_block_in_place_of_the_status_erases_no_key),
+        cmocka_unit_test(an_old_block_in_place_of_the_status_ends_no_sync),
         cmocka_unit_test(an_answer_from_before_an_exit_is_dropped),
         cmocka_unit_test(a_node_that_answers_after_its_end_is_a_new_run),
         cmocka_unit_test(an_earlier_runs_log_counts_until_the_next_answers),
         cmocka_unit_test(only_a_block_ends_a_series_of_exits),
         cmocka_unit_test(a_vote_from_before_the_exit_ends_no_outage),
+        cmocka_unit_test(the_signatures_of_a_stall_end_no_later_outage),
+        cmocka_unit_test(a_wrong_hash_is_the_nodes_own_only_once_it_is_left_behind),
+        cmocka_unit_test(a_node_without_peers_is_level_with_no_one),
         cmocka_unit_test(a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt),
         cmocka_unit_test(on_a_resting_chain_the_others_have_to_be_asked),
         cmocka_unit_test(without_its_own_signature_a_node_needs_a_block_in_sync),

@@ -23,6 +23,11 @@ static void pass(struct vitals_world *world, struct vitals_event event)
     vitals_step(&world->vitals, &event);
 }
 
+void vitals_world_pass_event(struct vitals_world *world, struct vitals_event event)
+{
+    pass(world, event);
+}
+
 static void pass_facts(struct vitals_world *world)
 {
     pass(world, (struct vitals_event){.kind = VITALS_FACTS, .facts = &world->facts});

@@ -52,6 +52,8 @@ void vitals_world_begin(struct vitals_world *world, enum vitals_role role, bool 
 /* Continues until the node follows the chain and signs. */
 void vitals_world_settle(struct vitals_world *world);
 void vitals_world_play(struct vitals_world *world, enum vitals_move move);
+/* Passes an event for which there is no move, as news of the present run. It takes no time. */
+void vitals_world_pass_event(struct vitals_world *world, struct vitals_event event);
 const char *vitals_world_name_move(enum vitals_move move);
 
 #endif

@@ -120,8 +120,12 @@ static bool is_evidence(const struct vitals_world *before, const struct vitals *
                (vitals_does_halt_stand(after) && is_node_level(after));
     }
     /* The first block after an exit can have a vote from before it. */
-    if (move == MOVE_SIGNED && (before->block_time.ms > before->vitals.outage.since.ms ||
-                                before->chain_height >= before->vitals.outage.height + 2))
+    const struct vitals_outage *outage = &before->vitals.outage;
+    const int64_t ended_ms = before->vitals.run.ended_ms;
+    const int64_t voted_ms = before->now_ms - instant_since(before->vitals.now, before->block_time);
+    const bool is_later = before->block_time.ms > outage->since.ms && voted_ms > ended_ms;
+    const bool is_higher = outage->height > 0 && before->chain_height >= outage->height + 2;
+    if (move == MOVE_SIGNED && (is_later || is_higher))
         return true;
     if (move == MOVE_VOTE_IN_HALT && vitals_does_halt_stand(after))
         return after->run.answers;

@@ -17,6 +17,7 @@
 #include "node/notify/queue_file.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/concern_misses.h"
 #include "node/upgrade/internal.h"
 #include "tests/node/incidents.h"
 
@@ -727,6 +728,56 @@ static void a_validator_that_signs_again_is_not_critical_and_keeps_its_alert(voi
     assert_one_outage(night.sent, night.sent_count, false);
 }
 
+/* The feed has yet to read the block whose signature the node has shown. */
+static void a_later_signature_ends_a_run_of_misses_that_is_still_being_read(void **)
+{
+    fail_once(MUTE, 3 * MINUTE_MS, 0);
+    const struct misses_block latest = night.agent->alarm.misses.rule.latest;
+    assert_int_equal(night.agent->alarm.misses.rule.answer, MISSES_IN_A_ROW);
+    for (int later = 0; later <= 1; later++) {
+        struct concerns *all = concerns_create();
+        const struct dated_block block = {.height = latest.height.n + (uint64_t)later,
+                                          .time = instant_after(latest.time, later)};
+        tell_event(night.agent, (struct vitals_event){.kind = VITALS_SIGNATURES,
+                                                      .block = {.dated = block, .has_vote = true}});
+        concerns_check_most_missed(night.agent, all);
+        assert_int_equal(all->count, !later);
+        free(all);
+    }
+}
+
+static void only_a_signature_lowers_the_level_of_a_critical_outage(void **)
+{
+    for (int restarts = 0; restarts <= 1; restarts++) {
+        fail_once(EXITED, 2 * MINUTE_MS, 0);
+        set_symptom(MUTE, true);
+        if (restarts)
+            restart_agent();
+        for (int64_t ms = 0; ms < MINUTE_MS; ms += TICK_MS) {
+            pass_time(TICK_MS);
+            assert_int_equal(find_worst_level(), MESSAGE_CRITICAL);
+        }
+        set_symptom(MUTE, false);
+        pass_time(2 * WORLD_BLOCK_MS);
+        assert_int_not_equal(find_worst_level(), MESSAGE_CRITICAL);
+        pass_time(SETTLED_MS);
+    }
+}
+
+static void a_confirmed_halt_stays_one_without_its_witnesses(void **)
+{
+    night.chain_stopped = true;
+    for (int step = 0; step < 3; step++) {
+        night.reachable = step == 1;
+        pass_time(2 * MINUTE_MS);
+        struct concerns *all = concerns_collect(night.agent);
+        const struct problem *problem = &all->list[0].problem;
+        assert_int_equal(problem->code, step == 0 ? PROBLEM_NO_BLOCKS : PROBLEM_CHAIN_STOPPED);
+        assert_int_equal(problem_get_remedy(problem).count > 0, step == 0);
+        free(all);
+    }
+}
+
 /* A new agent takes every missed block before the end of planned work for a planned one. */
 static void planned_work_before_a_restart_ends_no_recurring_outage(void **state)
 {
@@ -1079,6 +1130,9 @@ int main(void)
         TEST(an_outage_hides_no_key_of_a_different_validator),
         TEST(an_outage_stays_open_while_its_node_is_on_a_fork),
         TEST(a_validator_that_signs_again_is_not_critical_and_keeps_its_alert),
+        TEST(a_later_signature_ends_a_run_of_misses_that_is_still_being_read),
+        TEST(only_a_signature_lowers_the_level_of_a_critical_outage),
+        TEST(a_confirmed_halt_stays_one_without_its_witnesses),
         TEST(planned_work_before_a_restart_ends_no_recurring_outage),
         TEST(a_page_that_a_restart_has_cut_off_is_sent_again),
         TEST(an_incident_is_resolved_although_the_rules_have_changed),
