@@ -10,7 +10,7 @@
 #include <jansson.h>
 #include <stdint.h>
 
-/* --- history_rows.c: a row is an object as HISTORY.md describes it --- */
+/* --- history_rows.c: a row is an object as JSON.md describes it --- */
 
 void history_add_to_rows(json_t *rows, const json_t *event);
 /* Adds the incident and the work that have not ended, and missed blocks that are in no event. */

@@ -172,8 +172,7 @@ class Commands(unittest.TestCase):
     def test_status_keys_are_documented(self):
         with open(COMMANDS_PAGE) as file:
             page = file.read()
-        with open(os.path.join(os.path.dirname(COMMANDS_PAGE), "HISTORY.md")) as file:
-            section = page[page.index("## Commands to the agent"):] + file.read()  # `explain` has events
+        section = page[page.index("## Commands to the agent"):]
         known = set(re.findall(r"\b[a-z][a-z0-9_]*\b", section))
         self.good("pause", "--reason", "keys", "--wait")
 
