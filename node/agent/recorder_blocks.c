@@ -126,7 +126,7 @@ static struct payer find_payer(struct agent *agent, const struct counted_block *
 
 /* Books the costs of a run on the incident or the work. One that has ended takes no more time out
  * of the set, since its last event is written. */
-static void charge(struct agent *agent, struct payer payer, struct silent_run costs)
+static void book_costs(struct agent *agent, struct payer payer, struct silent_run costs)
 {
     const struct recorder *recorder = agent->recorder;
     json_t *incident = recorder->incident.end, *work = recorder->works[WORK_CURRENT].result;
@@ -161,7 +161,8 @@ void recorder_adopt_run(struct agent *agent)
     if (run.missed == 0 && (run.since_ms == 0 || !has_penalty))
         return;
     recorder_extend_incident(agent, run.since_ms);
-    charge(agent, (struct payer){.incident = in_number(recorder->incident.end, "incident")}, run);
+    book_costs(agent, (struct payer){.incident = in_number(recorder->incident.end, "incident")},
+               run);
 }
 
 /* Ends the run before a block of this time. A short one is booked on `payer`. */
@@ -171,7 +172,7 @@ static void end_run(struct agent *agent, struct payer payer, int64_t time_ms)
     if (run.missed >= LONG_RUN_BLOCKS && !agent->recorder->is_first_start)
         payer = (struct payer){.incident = recorder_write_past_incident(agent, &run, time_ms)};
     run.out_ms = 0;
-    charge(agent, payer, run);
+    book_costs(agent, payer, run);
     if (payer.incident != 0)
         recorder_write_misses(agent, true);
 }
@@ -200,7 +201,7 @@ static void book_block(struct agent *agent, const struct counted_block *block)
         return;
     }
     end_run(agent, (struct payer){.work = blocks->payer.work}, block->time_ms);
-    charge(agent, blocks->payer, costs);
+    book_costs(agent, blocks->payer, costs);
 }
 
 /* --- counting --- */

@@ -16,6 +16,7 @@ from tests.runbook.world import World
 
 ABSENT = 1  # a commit's flag for a validator without a vote
 LONG_DEATH_S = 30  # more blocks than a new agent reads at its start
+START_S = 5  # in which a slow version misses blocks
 
 
 class Case(test_trial_evidence.Case):
@@ -75,14 +76,20 @@ class Case(test_trial_evidence.Case):
             (self.home / "cosmovisor" / folder / "bin/node").read_bytes()
         ).hexdigest()
 
-    def check_result(self, can_be_instant=False, **wanted):
-        """Waits for a result, compares it with the chain and with `explain`, and returns it. On the
-        virtual clock, a switch that waits for nothing can take no time."""
+    def slow_down_start(self, program):
+        """Lets the version take time to start, which nothing does on the virtual clock."""
+        real = program.rename(program.with_name("real"))
+        program.write_text(f'#!/bin/sh\n[ "$1" != start ] || sleep {START_S}\nexec {real} "$@"\n')
+        program.chmod(0o755)
+        return real
+
+    def check_result(self, **wanted):
+        """Waits for a result, compares it with the chain and with `explain`, and returns it."""
         result = self.await_event(type="result", **wanted)
         self.net.next_blocks(3, node=1)
         self.assertEqual(result["missed"], self.count_missed_blocks(), result)
         self.assertNotIn("unseen_blocks", result)
-        self.assertTrue(result["down_ms"] > 0 or can_be_instant, result)
+        self.assertGreater(result["down_ms"], 0)
         self.kill_agent()
         self.agent.runs()
         story = json.loads(self.run_as_anna("explain", "--json"))["events"]
@@ -177,14 +184,13 @@ class Turns(Case):
         self.assertLessEqual(work["missed"], 3)  # until the next agent has opened the incident
 
     def test_the_downtime_does_not_last_until_a_dead_agent_returns(self):
-        self.place_version("upgrades/v2", "1.5.3")
+        self.slow_down_start(self.place_version("upgrades/v2", "1.5.3"))
         self.run_as_anna("reboot", "--now", "--to", "v2")
         self.await_event(type="step", step="start")
-        self.agent.asked(lambda: self.net.pid(0), "the node runs")
+        time.sleep(1)  # in which the agent starts the process
         self.kill_agent(LONG_DEATH_S)
-        self.assertLess(
-            self.check_result(can_be_instant=True, kind="patch", outcome="done")["down_ms"], 10_000
-        )
+        down_ms = self.check_result(kind="patch", outcome="done")["down_ms"]
+        self.assertAlmostEqual(down_ms, START_S * 1000, delta=3000)
 
     def kill_agent_in_slow_stop(self, on_signal):
         """Restarts a node whose wrapper runs these commands at SIGTERM, and returns the result."""
@@ -348,7 +354,7 @@ class Upgrade(Case):
 
     def test_a_voted_upgrade_outlasts_a_kill(self):
         self.start_validator("dcl", "--empty-blocks", "1s")
-        program = self.place_version(f"upgrades/{PLAN}", NEW)
+        program = self.slow_down_start(self.place_version(f"upgrades/{PLAN}", NEW))
         height = self.schedule_upgrade(40)
         self.await_event(type="step", kind="upgrade")
         self.agent.kill()
@@ -356,9 +362,8 @@ class Upgrade(Case):
         self.start_others(program)
         time.sleep(10)
         self.agent.start()
-        result = self.check_result(
-            can_be_instant=True, kind="upgrade", target=PLAN, outcome="done", asked_by="plan"
-        )
+        result = self.check_result(kind="upgrade", target=PLAN, outcome="done", asked_by="plan")
+        self.assertGreater(result["down_ms"], START_S * 1000 / 2)
         self.assertGreaterEqual(result["height"], height)
         self.assertEqual(result["from"]["sha256"], self.hash_version("genesis"))
         self.assertEqual(result["to"]["sha256"], self.hash_version(f"upgrades/{PLAN}"))

@@ -175,6 +175,9 @@ class Upgrades(Case):
             self.list_stages(), ["scheduled", "prepared", "halted", "first-block", "final"]
         )
         self.assertEqual(len(self.list_events(type="step", step="install")), 2)
+        for words in (), ("--name", "v9"):  # the upgrade that runs is no longer suggested
+            said = self.agent.command("upgrade", "prepare", *words, "--file", str(fix))[1]
+            self.assertNotIn(PLAN, said)
 
     def test_a_patch_that_never_starts_is_not_done_when_a_fix_replaces_it(self):
         self.start_validator("cosmos", "--signed-blocks-window", "10000")
@@ -188,6 +191,18 @@ class Upgrades(Case):
             "done", [one["outcome"] for one in self.list_events(type="result", target="v2")]
         )
         self.assertEqual(len(self.list_events(type="step", step="install", node_version="v3")), 1)
+
+    def test_a_fix_under_the_name_of_a_patch_is_installed_once(self):
+        self.start_validator("cosmos", "--signed-blocks-window", "10000")
+        bad = self.place_version("upgrades/bad", f"{OLD}-no-start")
+        fix = self.place_version("upgrades/fix", "1.5.3")
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--file", str(bad))
+        self.await_event(type="step", step="start", node_version="v2")
+        self.run_as_anna("reboot", "--now", "--to", "v2", "--file", str(fix))
+        done = self.await_event(type="result", target="v2", outcome="done")
+        time.sleep(20)
+        self.assertEqual(self.list_events(type="result", outcome="done"), [done])
+        self.assertEqual(len(self.list_events(type="step", step="install")), 2)
 
 
 @unittest.skipUnless(FAKETIME, "no libfaketime here (Debian's package faketime)")
