@@ -332,7 +332,7 @@ static int run_parts(struct command_call *call, const char *folder)
     if (args->for_agent)
         return COMMAND_DONE;
     if (rehearsal.parts[REHEARSAL_EXPORT].state == REHEARSAL_PASSED) {
-        if (!is_chain(call->settings, "cosmos") && !rehearsal.is_rolling)
+        if (!rehearsal.is_rolling)
             print_loss(call, export, !rehearsal.is_switch);
         printf("it needed %" PRIu64 " MB of disk\n", rehearsal.disk_bytes / MB + 1);
     }
@@ -447,6 +447,10 @@ static int run_upgrade_rehearse(struct command_call *call)
 {
     struct arguments *args = call->wishes;
     args->for_agent = getenv(REHEARSAL_VARIABLE);
+    if (is_chain(call->settings, "cosmos")) /* KIRA's genesis would crash each good binary */
+        return command_fail(call, COMMAND_USAGE,
+                            "only the upgrades of KIRA and DCL can be rehearsed; on this chain, "
+                            "`stagger upgrade status` shows whether the new binary is ready");
     if (!only_tries_name(args)) /* that takes seconds, and its answer is waited for */
         lower_own_priority();
     if (!args->name && !only_exports(args))
