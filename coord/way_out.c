@@ -10,6 +10,14 @@ static bool blames_binary(enum error_cause cause)
     return cause >= ERROR_NO_HANDLER && cause <= ERROR_TOO_EARLY;
 }
 
+/* Returns whether the cause would stop the previous version too. */
+static bool is_apart_from_version(const struct way_out_facts *facts)
+{
+    const bool has_new_flag = facts->cause == ERROR_FLAG && facts->settings == VITALS_CHANGED;
+    return facts->cause == ERROR_HOST_LACKS || facts->cause == ERROR_KILLED ||
+           facts->cause == ERROR_SIGNER_AWAY || has_new_flag;
+}
+
 static enum way_out_fit fit_data(enum way_out_chain chain)
 {
     if (chain == WAY_OUT_CHAIN_HALTED)
@@ -27,7 +35,7 @@ struct ways_out way_out_choose(const struct way_out_facts *facts)
     const bool lacks_binary = blames_binary(facts->cause) && facts->version != VITALS_CHANGE_UNDONE;
     struct ways_out ways = {};
     if (facts->version == VITALS_CHANGED || lacks_binary)
-        ways.version = WAY_OUT_YES;
+        ways.version = is_apart_from_version(facts) ? WAY_OUT_IF : WAY_OUT_YES;
     else if ((is_open && facts->version == VITALS_CHANGE_UNKNOWN) ||
              (has_wrong_state && facts->version != VITALS_CHANGE_UNDONE))
         ways.version = WAY_OUT_IF;
@@ -36,10 +44,12 @@ struct ways_out way_out_choose(const struct way_out_facts *facts)
     else if ((is_open && facts->settings == VITALS_CHANGE_UNKNOWN) ||
              (facts->cause == ERROR_FLAG && !is_undone))
         ways.settings = WAY_OUT_IF;
-    if (is_open || has_wrong_state)
+    const bool might_be_sound = facts->lacks_peers || facts->does_key_sign;
+    if ((is_open && !might_be_sound) || has_wrong_state)
         ways.data = fit_data(facts->chain);
     const bool needs_repair = has_changed || lacks_binary || has_wrong_state;
-    const bool can_be_over = (is_open || facts->cause == ERROR_KILLED) && !facts->was_restart_tried;
+    const bool is_restart_spent = facts->was_restart_tried && !might_be_sound;
+    const bool can_be_over = (is_open || facts->cause == ERROR_KILLED) && !is_restart_spent;
     ways.is_restart_first = !needs_repair && (is_undone || can_be_over);
     return ways;
 }

@@ -7,7 +7,8 @@
  *   W1 the data are never replaced in a halt, and without a condition only while the chain is seen
  *      to continue.
  *   W2 they are not replaced while a change or a proven cause explains the failure, unless they
- *      have a wrong state. */
+ *      have a wrong state. Nor are they while the node only lacks peers, or its key signs.
+ *   W3 a changed version is given up without a condition only if no other cause is proven. */
 #ifndef STAGGER_COORD_WAY_OUT_H
 #define STAGGER_COORD_WAY_OUT_H
 
@@ -19,6 +20,8 @@ struct way_out_facts {
     enum error_cause cause; /* ERROR_UNKNOWN unless the node's words or its driver prove one */
     enum vitals_change version, settings;
     bool was_restart_tried;
+    bool lacks_peers;   /* it answers, has logged no failure, and has no peer */
+    bool does_key_sign; /* blocks have the validator's signature, by this node or by a spare */
     enum way_out_chain chain;
 };
 

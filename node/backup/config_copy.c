@@ -287,17 +287,34 @@ static bool is_key_of_signer(const struct preserved_key *staying)
     return strncmp(staying->key, "priv", strlen("priv")) == 0;
 }
 
-static bool has_key_twice(const char *text, const char *key)
+/* Returns whether a line begins with a key of the signer, and no merge would carry it over: the key
+ * has an earlier line, or this one is malformed. */
+static bool has_stray_signer_line(const char *text, const struct preserved_key *staying)
 {
-    const struct line first = find_value(text, key);
-    return first.begin && !strchr(key, '.') && find_value(first.begin + first.length, key).begin;
+    size_t count = 0;
+    for (const char *at = skip_bom(text); *at; at += strcspn(at, "\n"), at += *at == '\n')
+        count += strncasecmp(at + strspn(at, " \t\"'"), staying->key, strlen(staying->key)) == 0;
+    return is_key_of_signer(staying) && count > (find_value(text, staying->key).begin ? 1 : 0);
 }
 
-/* Returns whether most of the file is gone, as after a power cut or a full disk. */
+static bool is_mostly_gone(const char *saved, const char *present)
+{
+    return strlen(present) < strlen(saved) / 2;
+}
+
+/* Returns whether only the file's beginning is left, as after a power cut or a full disk. */
 static bool is_torn(const char *saved, const char *present)
 {
-    const size_t length = strlen(present);
-    return length < strlen(saved) / 2 && strncmp(saved, present, length) == 0;
+    return is_mostly_gone(saved, present) && strncmp(saved, present, strlen(present)) == 0;
+}
+
+/* Returns whether a node would sign in the same way without the line that has this value. */
+static bool is_signer_default(struct line value)
+{
+    char text[PATH_MAX];
+    read_quoted_string(value, text);
+    return !*text || strcmp(text, "config/priv_validator_key.json") == 0 ||
+           strcmp(text, "data/" PLACE_STATE) == 0;
 }
 
 char *config_merge_as_it_is(const char *home, const char *name, const char *saved,
@@ -306,14 +323,18 @@ char *config_merge_as_it_is(const char *home, const char *name, const char *save
     char *text = config_merge(home, name, saved, present, false);
     for (size_t i = 0; text && i < sizeof preserved_keys / sizeof *preserved_keys; i++) {
         const struct preserved_key *staying = &preserved_keys[i];
-        if (strcmp(name, staying->file) != 0)
+        if (strcmp(name, staying->file) != 0 || !is_key_of_signer(staying))
             continue;
         const struct line merged = find_value(text, staying->key);
-        if (is_key_of_signer(staying) && has_key_twice(present, staying->key)) {
+        const bool is_removed =
+            merged.begin && !find_value(present, staying->key).begin && !is_torn(saved, present);
+        /* A file that was overwritten by mistake says nothing about who is meant to sign. */
+        const bool is_lost =
+            is_removed && is_mostly_gone(saved, present) && !is_signer_default(merged);
+        if (is_lost || has_stray_signer_line(present, staying)) {
             free(text);
             text = NULL;
-        } else if (merged.begin && !find_value(present, staying->key).begin &&
-                   is_key_of_signer(staying) && !is_torn(saved, present)) {
+        } else if (is_removed) {
             text = drop_line(text, merged);
         }
     }
@@ -346,9 +367,9 @@ void config_list_staying_differences(const char *name, const char *saved, const 
 {
     for (size_t i = 0; i < sizeof preserved_keys / sizeof *preserved_keys; i++) {
         const struct preserved_key *staying = &preserved_keys[i];
-        const bool is_doubled = is_key_of_signer(staying) && has_key_twice(present, staying->key);
         if (strcmp(name, staying->file) != 0 || is_torn(saved, present) ||
-            (is_value_same(saved, present, staying->key) && !is_doubled))
+            (is_value_same(saved, present, staying->key) &&
+             !has_stray_signer_line(present, staying)))
             continue;
         const size_t used = strlen(keys->names);
         snprintf(keys->names + used, sizeof keys->names - used, "%s%s", used > 0 ? " and " : "",

@@ -44,8 +44,8 @@ char *config_merge(const char *home, const char *name, const char *saved, const 
                    bool is_rollback);
 
 /* Does the same for a command that the operator types, and also leaves out such a line if he has
- * removed it. Only a file that is torn gets it back. Returns NULL if `present` has one of the
- * signer's keys twice, since it is not known which value is meant. */
+ * removed it. Only a file that is torn gets it back. Returns NULL if it is not known which signer is
+ * meant: such a line of `present` is repeated or malformed, or is gone with most of the file. */
 char *config_merge_as_it_is(const char *home, const char *name, const char *saved,
                             const char *present);
 

@@ -11,6 +11,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/base/light_save.h"
+#include "node/base/node_options.h"
 #include "node/home/launch_settings.h"
 #include "node/home/mempool.h"
 #include "node/home/signer_check.h"
@@ -291,7 +292,60 @@ static void compare_file(const struct working_source *source, const char *name,
     free(kept);
 }
 
-/* Makes the agent's own file again, with the working arguments. */
+/* Writes the value of the last such flag in a text of arguments, or "". Comment lines do not count,
+ * so the text can be the agent's whole file. */
+static void read_flag(const char *text, const char *flag, char value[NODE_CONFIG_VALUE_MAX])
+{
+    char *copy = strdup(text);
+    char **words = (char **)calloc(strlen(text) + 1, sizeof *words);
+    size_t count = 0;
+    assert(copy && words);
+    for (char *lines = copy; lines;) {
+        char *rest = strsep(&lines, "\n");
+        const bool is_comment = strchr("#;", rest[strspn(rest, " \t")]);
+        while (rest && !is_comment) {
+            char *word = strsep(&rest, " \t\r\"'=");
+            if (*word)
+                words[count++] = word;
+        }
+    }
+    if (!node_options_find_in_command(nullptr, words, nullptr, flag, value))
+        *value = '\0';
+    free((void *)words);
+    free(copy);
+}
+
+/* Adds the flags of the signer and of a halt in which two texts of arguments differ. They take the
+ * place of lines that no merge changes. Returns whether there is one. */
+static bool list_staying_flags(const char *one, const char *other, struct config_keys *keys)
+{
+    static const struct {
+        const char *name;
+        bool is_of_signer;
+    } flags[] = {{"--priv_validator_laddr", true},
+                 {"--priv_validator_key_file", true},
+                 {"--priv_validator_state_file", true},
+                 {"--halt-height", false},
+                 {"--halt-time", false}};
+    bool has_any = false;
+    for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+        char values[2][NODE_CONFIG_VALUE_MAX];
+        read_flag(one, flags[i].name + strlen("--"), values[0]);
+        read_flag(other, flags[i].name + strlen("--"), values[1]);
+        if (strcmp(values[0], values[1]) == 0)
+            continue;
+        const size_t used = strlen(keys->names);
+        if (!strstr(keys->names, flags[i].name))
+            text_fit(keys->names + used, sizeof keys->names - used, "%s%s", used > 0 ? " and " : "",
+                     flags[i].name);
+        keys->has_signer |= flags[i].is_of_signer;
+        has_any = true;
+    }
+    return has_any;
+}
+
+/* Makes the agent's own file again, with the working arguments, unless that would undo a flag of
+ * the signer or of a halt. */
 static void merge_agent_file(const struct working_source *source, const char *kept,
                              struct working_difference *difference)
 {
@@ -301,6 +355,7 @@ static void merge_agent_file(const struct working_source *source, const char *ke
     difference->is_agent_file_back = merged && strcmp(merged, present) == 0;
     difference->is_agent_file_merged =
         merged && name && !difference->is_agent_file_back &&
+        !list_staying_flags(present, merged, &difference->staying) &&
         save_text(find_own_folder(source->dir, "/put-back").path, name + 1, merged);
     free(merged);
     free(present);
@@ -315,6 +370,7 @@ static void compare_arguments(const struct working_source *source,
         kept && *kept && source->arguments && strcmp(kept, source->arguments) != 0;
     if (difference->have_arguments_changed) {
         (void)save_text(top.path, PRESENT_ARGUMENTS, source->arguments);
+        (void)list_staying_flags(kept, source->arguments, &difference->staying);
         kept[strcspn(kept, "\n")] = '\0';
         if (source->agent_file)
             merge_agent_file(source, kept, difference);

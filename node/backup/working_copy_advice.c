@@ -163,8 +163,9 @@ void working_copy_advise(const struct working_source *source,
     if (difference->file_count > 0)
         problem_advise(problem,
                        advice_mention(make_diff_command(source, difference), "see the difference"));
-    advise_putting_back(source, difference, is_conditional, problem);
+    /* A supervisor starts the node as soon as a file is back, so the signer is checked before. */
     problem_advise(problem, working_copy_advise_by_hand(difference));
+    advise_putting_back(source, difference, is_conditional, problem);
     if (difference->have_arguments_changed)
         advise_on_arguments(source, difference, is_conditional, problem);
 }

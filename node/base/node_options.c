@@ -127,6 +127,19 @@ bool node_options_read_unit(char *text, size_t size)
     return *text != '\0';
 }
 
+static char *container_arguments;
+
+void node_options_set_container_arguments(const char *text)
+{
+    free(container_arguments);
+    container_arguments = strdup(text);
+}
+
+bool node_options_read_container(char *text, size_t size)
+{
+    return snprintf(text, size, "%s", container_arguments ? container_arguments : "") > 0;
+}
+
 /* --- flags and variables --- */
 
 static char normalise_key_char(char c)

@@ -40,6 +40,11 @@ bool node_options_read_unit(char *text, size_t size);
 /* Records a flag of the node's container, which counts while that is stopped too; "" for none. */
 void node_options_set_container_flag(const char *key, const char *value);
 
+/* Records the arguments of the node's container, one in each line, and reads them. The latter
+ * returns false if none are known. Only the thread of the loop can call these. */
+void node_options_set_container_arguments(const char *text);
+bool node_options_read_container(char *text, size_t size);
+
 /* Copies an option such as "halt-height" to `value`, from the flags in `args` or else from the
  * variable PROGRAM_KEY. `environment` NULL means our own. Returns false if it is unset or empty. */
 bool node_options_find_in_command(const char *program, char *const *args, char *const *environment,

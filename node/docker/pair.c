@@ -178,6 +178,15 @@ static void read_skipped_heights(const json_t *top, struct docker_container *out
         (void)snprintf(out->skips, sizeof out->skips, "%.199s", heights);
 }
 
+static void read_arguments(const json_t *top, struct docker_container *out)
+{
+    const json_t *args = json_object_get(top, "Args");
+    size_t used = 0;
+    for (size_t i = 0; i < json_array_size(args) && used < sizeof out->arguments; i++)
+        used += (size_t)snprintf(out->arguments + used, sizeof out->arguments - used, "%s\n",
+                                 in_list(args, i));
+}
+
 static void read_user(const json_t *top, struct docker_container *out)
 {
     const char *user = in_text(json_object_get(top, "Config"), "User");
@@ -203,6 +212,7 @@ bool docker_container_read(const json_t *body, struct docker_container *out, str
     *out = (struct docker_container){.exists = true};
     read_program(body, out);
     read_skipped_heights(body, out);
+    read_arguments(body, out);
     read_user(body, out);
     return read_id(&top, "Id", "", out->id) && read_id(&top, "Image", "sha256:", out->image) &&
            field_int32(&top, "RestartCount", 0, &out->restarts) && read_state(&top, out) &&

@@ -81,6 +81,8 @@ struct docker_container {
     char user[80];     /* as whom; "": the image says */
     char skips[200];   /* the heights of its --unsafe-skip-upgrades; "" */
     char home[128];    /* the node's --home; "": its arguments do not tell */
+
+    char arguments[2048]; /* one in each line, as far as they fit */
     struct docker_mount {
         char inside[128], outside[256];
     } mounts[DOCKER_MOUNTS_MAX + 1]; /* ends with an empty one */

@@ -107,6 +107,7 @@ bool container_update(struct container *container, const char *name,
     record_installed_image(container, seen);
     container->seen = *seen;
     node_options_set_container_flag("unsafe-skip-upgrades", seen->skips);
+    node_options_set_container_arguments(seen->arguments);
     bool checked = seen->health != DOCKER_CHECKING || ignores_check;
     bool up = seen->running && !seen->restarting;
     if (seen->restarting || (seen->running && !checked))

@@ -11,6 +11,7 @@
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/base/node_options.h"
+#include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/vitals/writer.h"
 #include "proto/base/text.h"
@@ -47,7 +48,9 @@ static struct working_source read_source(const struct agent *agent, char text[AR
     if (driver->is_parent)
         source.arguments = text_fit(text, ARGUMENTS_MAX, "%s\n",
                                     settings_text(agent->settings, SETTING_PROCESS_ARGS));
-    else if (driver->keeper == KEEPER_UNIT && node_options_read_unit(text, ARGUMENTS_MAX))
+    else if ((driver->keeper == KEEPER_UNIT && node_options_read_unit(text, ARGUMENTS_MAX)) ||
+             (driver->keeper == KEEPER_CONTAINER &&
+              node_options_read_container(text, ARGUMENTS_MAX)))
         source.arguments = text;
     return source;
 }
@@ -240,6 +243,11 @@ static void keep_run(struct agent *agent)
     const uint64_t program = loaded->running.parts[LOADED_PROGRAM];
     if (loaded_find_program(loaded, agent->settings, state->program))
         basis.program = program != LOADED_UNKNOWN ? program : 0;
+    /* A container never changes its arguments, and can be seen only after its start. */
+    if (runtime_driver(agent->settings)->keeper == KEEPER_CONTAINER) {
+        follow_disk(agent);
+        basis.arguments = agent->vitals.next_basis.arguments;
+    }
     tell_basis(agent, VITALS_RUN_BASIS, &basis);
     state->era = agent->owner.requests.era;
     state->pid = loaded->process.pid;
@@ -271,7 +279,7 @@ void basis_poll(struct agent *agent)
         load_record(agent);
     if (is_run_to_be_noted(agent))
         note_run(agent);
-    else if (vitals->outage.since_ms != 0)
+    else if (vitals->outage.since_ms != 0 || state->stamp != 0) /* a merged file can exist */
         follow_disk(agent);
     const bool is_kept = state->stamp == 0 && vitals->working.run == vitals->run.number &&
                          state->pid == agent->guard.loaded.process.pid;
@@ -299,7 +307,25 @@ struct advice basis_advise_on_signer_line(const struct agent *agent)
     return difference->staying.has_signer ? working_copy_advise_by_hand(difference) : ADVICE_NONE;
 }
 
+bool basis_has_process_worked(const struct agent *agent)
+{
+    int OPENED handle = is_kept_process(agent) ? identity_open(&agent->guard.loaded.process) : -1;
+    return handle >= 0;
+}
+
+/* Returns whether the node can have reached a halt-height that its operator had set. He has then
+ * made an upgrade by hand, which begins no era. The copy has the layout of a node's home. */
+static bool might_have_reached_own_halt(const struct agent *agent)
+{
+    char folder[PATH_MAX];
+    uint64_t halt = 0;
+    const uint64_t head = vitals_find_head(&agent->vitals);
+    (void)!halt_settings_read_file(find_folder(agent, folder), &halt, nullptr);
+    return halt > 0 && (head == 0 || head + 1 >= halt);
+}
+
 bool basis_is_of_present_era(const struct agent *agent)
 {
-    return agent->guard.basis.era == agent->owner.requests.era;
+    return agent->guard.basis.era == agent->owner.requests.era &&
+           !might_have_reached_own_halt(agent);
 }

@@ -41,7 +41,8 @@ static bool is_version_judged_by_trial(const struct agent *agent)
     return life_is_changing(&agent->owner.life) && !guard_is_plain_restart(agent);
 }
 
-/* `has_failed` is false for a version that might only be slow, or was killed once. */
+/* `has_failed` is false for a version that might only be slow, or has failed for a different
+ * cause. */
 static void advise_on_changed_version(const struct agent *agent, bool has_failed,
                                       struct problem *problem)
 {
@@ -79,8 +80,8 @@ static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
         problem_advise(problem, earlier);
     else if (is_version_judged_by_trial(agent))
         problem_advise(problem, advice_withhold_if(true, advise_undo(agent)));
-    else if (fit == WAY_OUT_YES)
-        advise_on_changed_version(agent, has_failed && facts->cause != ERROR_KILLED, problem);
+    else if (fit == WAY_OUT_YES || facts->version == VITALS_CHANGED)
+        advise_on_changed_version(agent, has_failed && fit == WAY_OUT_YES, problem);
     else
         problem_advise(problem,
                        advice_mention(versions_advise_build(agent),
@@ -178,15 +179,29 @@ static struct ways_out choose_ways(const struct agent *agent, const struct way_o
     return ways;
 }
 
+static struct way_out_facts gather_facts(const struct agent *agent, enum error_cause cause)
+{
+    const struct vitals *vitals = &agent->vitals;
+    return (struct way_out_facts){
+        .cause = cause,
+        .version = vitals_find_version_change(vitals),
+        .settings = vitals_find_settings_change(vitals),
+        .was_restart_tried = vitals_was_restart_tried(vitals),
+        .lacks_peers = vitals->run.answers && vitals_count_peers(vitals) == 0 &&
+                       vitals_get_failure_kind(vitals) == FAILURE_NONE,
+        .does_key_sign = vitals_signs_without_rpc(vitals) || guard_suspects_spare(agent) ||
+                         guard_signs_elsewhere(agent),
+        .chain = way_out_judge_chain(vitals)};
+}
+
 void advise_ways_out(const struct agent *agent, enum error_cause cause, struct advice restart,
                      struct problem *problem)
 {
     const struct vitals *vitals = &agent->vitals;
-    const struct way_out_facts facts = {.cause = cause,
-                                        .version = vitals_find_version_change(vitals),
-                                        .settings = vitals_find_settings_change(vitals),
-                                        .was_restart_tried = vitals_was_restart_tried(vitals),
-                                        .chain = way_out_judge_chain(vitals)};
+    const struct way_out_facts facts = gather_facts(agent, cause);
+    if (facts.lacks_peers)
+        restart = advice_add_condition("check that its sentries or other peers run; if they do, ",
+                                       restart);
     const struct ways_out ways = choose_ways(agent, &facts);
     const bool is_undone =
         facts.version == VITALS_CHANGE_UNDONE || facts.settings == VITALS_CHANGE_UNDONE;
@@ -204,8 +219,13 @@ void advise_ways_out(const struct agent *agent, enum error_cause cause, struct a
     /* The rollback of a trial takes the place of the restart, and comes before all else. */
     if (ways.is_restart_first || is_version_judged_by_trial(agent))
         problem_advise(problem, is_undone ? advise_next_start(agent, restart) : restart);
+    /* What has to be done comes before what has a condition. */
+    const bool are_settings_first = ways.settings == WAY_OUT_YES && ways.version == WAY_OUT_IF;
+    if (are_settings_first)
+        advise_on_settings(agent, ways.settings, cause, problem);
     advise_on_version(agent, ways.version, &facts, problem);
-    advise_on_settings(agent, ways.settings, cause, problem);
+    if (!are_settings_first)
+        advise_on_settings(agent, ways.settings, cause, problem);
     const bool is_started_with_agent =
         ways.settings == WAY_OUT_YES && agent->guard.basis.difference.have_arguments_changed &&
         runtime_driver(agent->settings)->is_parent && vitals_has_run_ended(vitals);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "coord/way_out.h"
 #include "node/base/name_text.h"
 #include "node/base/phrase.h"
 #include "node/base/recent.h"
@@ -151,15 +152,8 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
         &problem, "it %s block %" PRIu64 ", %" PRIu64 " behind the others, and is not catching up",
         silent ? "signs nothing, and is at" : "shows", own, head - own);
     status_explain_peers(agent, &problem);
-    if (hangs) {
-        const bool is_alone = vitals_count_peers(&agent->vitals) == 0;
-        advise_ways_out(
-            agent, ERROR_UNKNOWN,
-            advice_add_condition(
-                is_alone ? "check that its sentries or other peers run; if they do, " : "",
-                advise_undo_or_restart(agent)),
-            &problem);
-    }
+    if (hangs)
+        advise_ways_out(agent, ERROR_UNKNOWN, advise_undo_or_restart(agent), &problem);
     problem_advise(&problem, advice_say("%scheck its peers and its disk", hangs ? "also " : ""));
     problem_advise(&problem, remedy_advise_log(agent->settings));
     concern_add(agent, all, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
@@ -203,7 +197,11 @@ static void report_fork(const struct agent *agent, const struct vitals_answer *o
     problem_explain(&problem,
                     "%s has a different block %" PRIu64 " from the verified chain of the others",
                     rpc_endpoint_url(agent->rpc, 0), own->block.height);
-    problem_advise(&problem, advice_say("restore the node from a snapshot"));
+    problem_advise(&problem,
+                   way_out_judge_chain(&agent->vitals) == WAY_OUT_CHAIN_HALTED
+                       ? advice_say("keep its data while the chain has halted, and compare that "
+                                    "block with the other operators")
+                       : advice_say("restore the node from a snapshot"));
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 

@@ -7,6 +7,7 @@
 #include "node/guard/guard.h"
 #include "node/status/alarm.h"
 #include "node/status/concern.h"
+#include "node/status/incident.h"
 #include "node/status/status.h"
 #include "node/state/pace.h"
 
@@ -251,10 +252,12 @@ bool planned_explains_absence(const struct agent *agent)
     const struct coord_memory *memory = agent_find_turn_memory(agent);
     if (!memory || has_work_failed(agent, memory) || might_be_jailed_unseen(agent, memory))
         return false;
+    const bool is_on_time =
+        planned_is_on_time(agent) && !incident_is_open(status_judge_incident(agent));
     bool is_absent = memory->state == COORD_OFFLINE || memory->state == COORD_SYNCING ||
                      work_returns_from_spare(&agent->alarm.work) ||
                      agent->node.restart.is_for_setting;
-    return (is_absent && planned_is_on_time(agent)) || is_sentry_returning(agent, memory);
+    return (is_absent && is_on_time) || is_sentry_returning(agent, memory);
 }
 
 /* --- its missed blocks --- */

@@ -15,6 +15,7 @@
 #include "node/upgrade/situation.h"
 
 constexpr int64_t VOTES_MS = 60000; /* in which a node votes after its start */
+constexpr int64_t NS_PER_MS = 1000000;
 
 enum halt_defect situation_classify_failure(enum error_cause cause)
 {
@@ -65,7 +66,7 @@ struct advice situation_advise_on_arguments(const struct agent *agent)
                             "restart the agent, which reads process.args only at its start");
     if (difference->is_agent_file_merged)
         return advice_mention(reload, "then restart the agent");
-    return situation_advise_on_setting(agent->settings, "undo that where the node is started");
+    return situation_advise_on_setting(agent->settings, "correct them where the node is started");
 }
 
 bool situation_is_signing_state_ahead(const struct agent *agent)
@@ -103,16 +104,25 @@ bool situation_has_lost_own_vote(const struct agent *agent)
     return has_signed && (lacks_vote || (stands && signing->copy.point.round > 0));
 }
 
-/* Finds the WAL that a restore has put aside after the key's last signature, and the folder in which
- * it belongs. A node writes a vote there right after its signing state, so it is the oldest one that
- * is not older than that. */
-static bool find_replaced_wal(const char *home, char replaced[PLACE_MAX], char folder[PLACE_MAX])
+/* Returns a Unix time just before the node has written its lost votes. It does that right after its
+ * signing state. A remote signer leaves that file old, and then the latest block has to do. */
+static int64_t find_vote_time_ns(const struct vitals *vitals, const char *home)
 {
-    char pattern[PLACE_MAX], state[PLACE_MAX];
+    char state[PLACE_MAX];
+    place_signed(home, state);
+    return place_signs_remotely(home) ? vitals->run.answer.block.time.ms * NS_PER_MS
+                                      : disk_read_mtime_ns(state);
+}
+
+/* Finds the WAL that a restore has put aside with the votes of `voted_ns`, and the folder in which
+ * it belongs. It is the oldest one that is not older than those. */
+static bool find_replaced_wal(const char *home, int64_t voted_ns, char replaced[PLACE_MAX],
+                              char folder[PLACE_MAX])
+{
+    char pattern[PLACE_MAX];
     glob_t found = {};
     int64_t chosen_ns = INT64_MAX;
     place_find_wal_file(home, folder);
-    place_signed(home, state);
     text_fit(pattern, sizeof pattern, "%s/data/cs.wal/wal", home);
     if (strcmp(folder, pattern) != 0)
         return false;
@@ -121,7 +131,7 @@ static bool find_replaced_wal(const char *home, char replaced[PLACE_MAX], char f
                nullptr, &found);
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const int64_t written_ns = disk_read_mtime_ns(found.gl_pathv[i]);
-        if (written_ns >= disk_read_mtime_ns(state) && written_ns < chosen_ns) {
+        if (written_ns >= voted_ns && written_ns < chosen_ns) {
             chosen_ns = written_ns;
             text_fit(replaced, PLACE_MAX, "%s", found.gl_pathv[i]);
             *strrchr(replaced, '/') = '\0';
@@ -148,7 +158,7 @@ static void advise_on_lost_wal(const struct agent *agent, struct problem *proble
                                   "put back the WAL, unless all validators have agreed to reset "
                                   "their signing states; first stop %s",
                                   can_pause ? "the node" : "the agent and the node"));
-    if (home && find_replaced_wal(home, replaced, folder))
+    if (home && find_replaced_wal(home, find_vote_time_ns(&agent->vitals, home), replaced, folder))
         problem_advise(problem,
                        advice_mention(SHELL_LINE("mv", "-T", "--backup=numbered", replaced, folder),
                                       "move back the WAL that a restore has replaced"));

@@ -11,6 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.runbook.world import World
+from tests.support.net import poll
+from tests.support.stack_engine import NAME, StackEngine
 
 SECRET = "hunter2-of-the-database"
 SIGNER = """priv_validator_key_file = "config/priv_validator_key.json"
@@ -22,6 +24,7 @@ APP = 'halt-height = 0\npruning = "default"\n'
 # The node refuses what has the word "wrong", with an error that no table has.
 NODE = """#!/bin/sh
 [ "$1" = start ] || exec {real} "$@"
+[ -e {home}/taken ] && echo "Error: listen tcp: bind: address already in use" >&2 && exit 1
 if grep -qs wrong {home}/config/*.toml {home}/data/damage || echo "$*" | grep -q wrong; then
     echo "Error: the moon is out of phase" >&2; exit 1
 fi
@@ -67,7 +70,10 @@ class Host(unittest.TestCase):
                 (one for one in concerns if one["code"] == code and says in json.dumps(one)), None
             )
 
-        found: dict[str, Any] = self.agent.asked(find, f"status shows {says}")
+        try:  # each look starts a process, so they are a second apart
+            found: dict[str, Any] = poll(find, f"status shows {says}", again_s=1)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.world.explain()}") from None
         return found
 
     def type(self, command: str, status: int = 0) -> None:
@@ -123,6 +129,30 @@ class Settings(Host):
         self.crash()
         self.assertNotIn("install", self.await_concern("priv_validator_laddr")["text"])
 
+    def test_a_malformed_line_of_a_new_signer_is_not_undone(self) -> None:
+        self.edit(self.config, 'laddr = ""', 'laddr "tcp://wrong:1"')
+        self.crash()
+        text = self.await_concern("changed since it last worked")["text"]
+        self.assertNotIn("install", text)
+        self.assertIn("priv_validator_laddr", text)
+        self.assertFalse((self.kept / "put-back/config.toml").exists())
+
+    def test_a_signers_flag_is_named_and_stays(self) -> None:
+        flag = "--priv_validator_laddr"
+        self.world.change(process__args=f"start --home {self.home} --wrong {flag} tcp://[::1]:1")
+        self.crash()
+        text = self.await_concern("its arguments")["text"]
+        self.assertNotIn("put-back", text)
+        self.assertIn(flag, text)
+
+    def test_a_halts_flag_that_the_agent_has_not_read_yet_stays(self) -> None:
+        self.world.change(process__args=f"start --home {self.home} --wrong")
+        self.crash()
+        self.await_concern("put-back")
+        self.edit(self.agent.conf, "--wrong", "--wrong --halt-height=9999")
+        self.assertNotIn("put-back", self.await_concern("--halt-height")["text"])
+        self.assertEqual(list((self.kept / "put-back").iterdir()), [])
+
     def test_an_edit_outlasts_a_restart_of_the_agent(self) -> None:
         self.edit(self.app, '"default"', '"wrong"')
         self.agent.stop()
@@ -157,21 +187,68 @@ class Settings(Host):
         self.await_concern("restart the agent, which")
 
 
+class Container(unittest.TestCase):
+    def test_changed_arguments_are_named(self) -> None:
+        world = self.enterContext(World("cosmos"))
+        net = world.devnet()
+        engine = self.enterContext(StackEngine(world.tools, net.home_of(0), ["/scaller", "start"]))
+        settings = {
+            "runtime.driver": "docker",
+            "docker.container": NAME,
+            "docker.socket": engine.socket_path,
+            "process.home": net.home_of(0),
+        }
+        kept = world.ready(0, settings).dir / "working-settings"
+        world.until((kept / "arguments").exists, "the agent has seen the node work")
+        net.node("stop", 0)
+        engine.containers[0]["Args"] += ["--wrong", SECRET]
+        engine.act(engine.containers[0], "stop", {}, None)
+        text = world.wait_for("node-down", says="last worked: its arguments")
+        self.assertNotRegex(text, f"{SECRET}|snapshot")
+        self.assertIn("create its container again", text)
+        self.assertIn(SECRET, (kept / "present-arguments").read_text())
+
+
 class VersionAndData(Host):
-    def test_a_replaced_binary_returns(self) -> None:
+    def replace_binary(self, old: str, new: str) -> None:
         self.world.until(
             (self.home / "cosmovisor/.stagger-backups/running/.stagger").exists, "it has a copy"
         )
         other = self.binary.with_name("new")
-        other.write_text(self.binary.read_text().replace("if grep", "if true || grep"))
+        other.write_text(self.binary.read_text().replace(old, new))
         other.chmod(0o755)
         other.rename(self.binary)
+
+    def test_no_binary_returns_after_a_halt_height_of_the_operator(self) -> None:
+        halt = self.world.head() + 40
+        self.edit(self.app, "height = 0", f"height = {halt}")
+        self.crash()
+        self.world.until(lambda: str(halt) in (self.kept / "config/app.toml").read_text(), "kept")
+        self.world.wait_for("node-halted")
+        self.replace_binary("if grep", "if true || grep")
+        self.edit(self.app, f"height = {halt}", "height = 0")
+        self.type("stagger reboot")
+        text = self.await_concern("its binary has changed")["text"]
+        self.assertNotIn("version that has worked", text)
+
+    def test_a_replaced_binary_returns(self) -> None:
+        self.replace_binary("if grep", "if true || grep")
         self.edit(self.app, '"default"', '"nothing"')
         self.crash()
         concern = self.await_concern('"remedy": "stagger reboot --to genesis --file /')
         self.assertIn("put-back/app.toml", " ".join(list_commands(concern)))
         self.assertNotIn("snapshot", concern["text"])
         self.type(concern["remedy"])
+        self.await_signing()
+
+    def test_a_new_binary_is_not_given_up_for_a_port_in_use(self) -> None:
+        self.replace_binary("if grep", "# a good build\nif grep")
+        (self.home / "taken").touch()
+        self.crash()
+        concern = self.await_concern("go back to the version")
+        self.assertIn("address already in use", concern["text"])
+        self.assertNotIn("--to", concern["remedy"])
+        (self.home / "taken").unlink()
         self.await_signing()
 
     def test_without_a_change_the_data_are_replaced_but_not_in_a_halt(self) -> None:
@@ -190,7 +267,9 @@ class VersionAndData(Host):
         self.await_concern('"remedy": "stagger reboot"', "node-hangs")
         self.agent.stop()
         self.agent.start()
-        self.agent.asked(
+        poll(
             lambda: (self.world.status()["concerns"] or [{}])[0].get("remedy") == "stagger reboot",
-            "the new agent advises the restart too",
+            "the new agent advises the restart too, and does not wait for a start",
+            patience_s=30,
+            again_s=1,
         )

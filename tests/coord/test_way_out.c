@@ -20,8 +20,11 @@ static void check_promises(const struct way_out_facts *facts)
     if (ways.data != WAY_OUT_NO && facts->cause != ERROR_WRONG_HASH)
         assert_true(facts->cause == ERROR_UNKNOWN && !has_changed);
     assert_int_equal(ways.settings == WAY_OUT_YES, facts->settings == VITALS_CHANGED);
+    const bool is_of_host = facts->cause == ERROR_HOST_LACKS || facts->cause == ERROR_KILLED ||
+                            facts->cause == ERROR_SIGNER_AWAY ||
+                            (facts->cause == ERROR_FLAG && facts->settings == VITALS_CHANGED);
     if (facts->version == VITALS_CHANGED)
-        assert_int_equal(ways.version, WAY_OUT_YES);
+        assert_int_equal(ways.version, is_of_host ? WAY_OUT_IF : WAY_OUT_YES);
     if (facts->version == VITALS_UNCHANGED && facts->cause == ERROR_UNKNOWN)
         assert_int_equal(ways.version, WAY_OUT_NO);
     if (has_changed)
@@ -51,6 +54,22 @@ static void an_unchanged_node_gets_one_restart_and_then_new_data(void **)
     facts.was_restart_tried = true;
     assert_false(way_out_choose(&facts).is_restart_first);
     assert_int_equal(way_out_choose(&facts).data, WAY_OUT_YES);
+}
+
+static void a_node_without_peers_or_with_signatures_keeps_its_data(void **)
+{
+    for (int i = 0; i < 2; i++) {
+        struct way_out_facts facts = {.version = VITALS_UNCHANGED,
+                                      .settings = VITALS_UNCHANGED,
+                                      .was_restart_tried = true,
+                                      .lacks_peers = i == 0,
+                                      .does_key_sign = i == 1,
+                                      .chain = WAY_OUT_CHAIN_CONTINUES};
+        assert_int_equal(way_out_choose(&facts).data, WAY_OUT_NO);
+        assert_true(way_out_choose(&facts).is_restart_first);
+        facts.cause = ERROR_WRONG_HASH;
+        assert_int_equal(way_out_choose(&facts).data, WAY_OUT_YES);
+    }
 }
 
 static void without_a_comparison_each_way_has_its_condition(void **)
@@ -98,6 +117,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_facts_keep_the_promises),
         cmocka_unit_test(an_unchanged_node_gets_one_restart_and_then_new_data),
+        cmocka_unit_test(a_node_without_peers_or_with_signatures_keeps_its_data),
         cmocka_unit_test(without_a_comparison_each_way_has_its_condition),
         cmocka_unit_test(an_edit_counts_once_the_node_has_loaded_it_or_is_down),
         cmocka_unit_test(a_further_file_is_no_change_but_a_missing_one_is)};
