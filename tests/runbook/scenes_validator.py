@@ -85,7 +85,8 @@ def frozen_node(world: World) -> None:
 def frozen_node_alone(world: World) -> None:
     """The node's process is suspended, and the agent knows no other node."""
     world.devnet()
-    world.ready(0, {**world.in_its_hands(), "chain.others": None})
+    agent = world.ready(0, {**world.in_its_hands(), "chain.others": None})
+    agent.until(lambda now: now["node"]["answers"], "it has started")
     world.signal(0, signal.SIGSTOP)
 
 
