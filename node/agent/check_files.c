@@ -43,11 +43,12 @@
 #define TAIL_BYTES 256
 #define QUICK_FILES 100
 #define USE_FOLDER (R_OK | W_OK | X_OK)
-#define PUT_BACK "put the right file back"
 #define NOT_JSON "the node would exit at its start: %s is empty or not valid JSON; %s"
-#define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
 #define NO_HOME                                                                                    \
     "not checked, as the node's home is not known: `stagger setup --process-home DIR` sets it"
+
+#define PUT_BACK "put the right file back, then `stagger check`"
+#define ASK_FOR_STATE "`stagger status` shows what to do; never put an older one back"
 
 /* A node creates each of these if it is missing. Not all nodes read client.toml when they start. */
 static const struct {
@@ -250,14 +251,15 @@ static bool report_if_missing(const struct file_trial *trial, const char *path,
         finding_add(trial->finding, RESULT_UNKNOWN,
                     "not checked, as this path is the container's: %s", text_brief(path).text);
     else if (if_missing == RESULT_FAILED && trial->might_get_files)
-        finding_add(trial->finding, RESULT_WARNING,
-                    "a file that the node opens when it starts is missing: %s; unless a wrapper, "
-                    "hook or mount brings it, %s",
-                    text_brief(path).text, advice);
+        finding_add_with_command(
+            trial->finding, RESULT_WARNING,
+            "a file that the node opens when it starts is missing: %s; unless a wrapper, "
+            "hook or mount brings it, %s",
+            text_brief(path).text, advice);
     else if (if_missing > RESULT_OK)
-        finding_add(trial->finding, if_missing,
-                    "a file that the node opens when it starts is missing: %s; %s",
-                    text_brief(path).text, advice);
+        finding_add_with_command(trial->finding, if_missing,
+                                 "a file that the node opens when it starts is missing: %s; %s",
+                                 text_brief(path).text, advice);
     return true;
 }
 
@@ -278,8 +280,8 @@ static void try_json_file(const struct file_trial *trial, const char *path, cons
     }
     json_t *content = json_loadb(text, size, 0, NULL);
     if (!json_is_object(content))
-        finding_add(trial->finding, weigh_failure(trial, path), NOT_JSON, text_brief(path).text,
-                    advice);
+        finding_add_with_command(trial->finding, weigh_failure(trial, path), NOT_JSON,
+                                 text_brief(path).text, advice);
     json_decref(content);
     OPENSSL_cleanse(text, size);
     free(text);
@@ -302,9 +304,10 @@ static void try_large_json_file(const struct file_trial *trial, const char *path
     while (size > 0 && isspace((unsigned char)tail[size - 1]))
         size--;
     if (size <= 0 || tail[size - 1] != '}')
-        finding_add(trial->finding, RESULT_WARNING,
-                    "the node might exit at its start: %s is empty or not valid JSON; %s",
-                    text_brief(path).text, advice);
+        finding_add_with_command(
+            trial->finding, RESULT_WARNING,
+            "the node might exit at its start: %s is empty or not valid JSON; %s",
+            text_brief(path).text, advice);
 }
 
 /* Returns the first byte that is no blank, going by `step` from the offset `at`; or 0. */
@@ -330,8 +333,8 @@ static void try_key_file(const struct file_trial *trial, const char *path)
     int OPENED file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fstat(file, &about) == 0 && S_ISREG(about.st_mode) &&
         (read_outer_byte(file, 0, 1) != '{' || read_outer_byte(file, about.st_size - 1, -1) != '}'))
-        finding_add(trial->finding, weigh_failure(trial, path), NOT_JSON, text_brief(path).text,
-                    PUT_BACK);
+        finding_add_with_command(trial->finding, weigh_failure(trial, path), NOT_JSON,
+                                 text_brief(path).text, PUT_BACK);
 }
 
 /* A node without a key file creates a key and its state. With a key file it reads both, even if a
@@ -351,10 +354,11 @@ static void try_key_and_state(const struct file_trial *trial, const char *valida
     try_key_file(trial, path);
     const struct signing_owner owner = signing_owner_read(trial->home);
     if (is_signer && *owner.key && strcasecmp(owner.key, validator) != 0)
-        finding_add(trial->finding, RESULT_WARNING,
-                    "the node would start with a different key than that of validator %.8s: put "
-                    "the right %s back, then `stagger check`",
-                    validator, text_brief(path).text);
+        finding_add_with_command(
+            trial->finding, RESULT_WARNING,
+            "the node would start with a different key than that of validator %.8s: put "
+            "the right %s back, then `stagger check`",
+            validator, text_brief(path).text);
     place_signed(trial->home, path);
     if (report_if_missing(trial, path, trial->how.is_by_agent ? RESULT_OK : RESULT_FAILED,
                           ASK_FOR_STATE))
@@ -509,9 +513,10 @@ static void try_home(const struct file_trial *trial, const char *validator)
     if (!try_path(trial, trial->home, X_OK, RESULT_FAILED) ||
         !try_path(trial, text_fit(config, PLACE_MAX, "%s/config", trial->home), X_OK,
                   RESULT_FAILED)) {
-        finding_add(trial->finding, RESULT_UNKNOWN,
-                    "not checked, as the node's home has no folder config: `stagger setup "
-                    "--process-home DIR` sets a different home");
+        finding_add_with_command(
+            trial->finding, RESULT_UNKNOWN,
+            "not checked, as the node's home has no folder config: `stagger setup "
+            "--process-home DIR` sets a different home");
         return;
     }
     for (size_t i = 0; i < TOML_FILE_COUNT; i++)
@@ -555,7 +560,7 @@ void check_node_files(struct finding *finding, const struct settings *settings,
 {
     const char *home = place_home(settings);
     if (!home) {
-        finding_add(finding, RESULT_UNKNOWN, NO_HOME);
+        finding_add_with_command(finding, RESULT_UNKNOWN, NO_HOME);
         return;
     }
     const struct file_trial trial = {.finding = finding,
@@ -569,18 +574,18 @@ void check_node_files(struct finding *finding, const struct settings *settings,
     char line[SHELL_TEXT_MAX];
     const struct shell_line show = SHELL_LINE("namei", "-l", home);
     if (trial.user.is_shut_out && starts_as_plain_user(settings, trial.user.uid))
-        finding_add(finding, RESULT_WARNING,
-                    "the node's user %s cannot reach %s, which the node opens when it starts: "
-                    "a folder above it is closed (`%s`)",
-                    rights_name_user(trial.user), text_brief(home).text,
-                    shell_write_line(&show, line));
+        finding_add_with_command(
+            finding, RESULT_WARNING,
+            "the node's user %s cannot reach %s, which the node opens when it starts: "
+            "a folder above it is closed (`%s`)",
+            rights_name_user(trial.user), text_brief(home).text, shell_write_line(&show, line));
     if (how.is_by_agent) /* `stagger check` has a line for the disks */
         check_room_for_start(finding, settings, home);
     RIGHTS_OF(trial.user);
     if (geteuid() == trial.user.uid)
         try_home(&trial, how.validator);
     else
-        finding_add(
+        finding_add_with_command(
             finding, RESULT_UNKNOWN,
             "not checked, as this command cannot act as the node's user: `sudo stagger check`");
 }
@@ -605,10 +610,11 @@ static bool parse_toml_file(struct finding *finding, const char *path, enum resu
             "the node cannot parse a file that it reads when it starts: %s, %s; correct that",
             shell_quote_word(path, word), why.text);
     else if (verdict == TOML_DOUBTFUL)
-        finding_add(finding, RESULT_WARNING,
-                    "not every version of a node accepts this: %s, %s; correct that, then `stagger "
-                    "check`",
-                    shell_quote_word(path, word), why.text);
+        finding_add_with_command(
+            finding, RESULT_WARNING,
+            "not every version of a node accepts this: %s, %s; correct that, then `stagger "
+            "check`",
+            shell_quote_word(path, word), why.text);
     return true;
 }
 
@@ -617,7 +623,7 @@ void check_node_syntax(struct finding *finding, const struct settings *settings)
     const char *home = place_home(settings);
     char config[PLACE_MAX], path[PLACE_MAX], names[FAULT_MAX] = "";
     if (!home) {
-        finding_add(finding, RESULT_UNKNOWN, NO_HOME);
+        finding_add_with_command(finding, RESULT_UNKNOWN, NO_HOME);
         return;
     }
     RIGHTS_OF(find_node_user(settings, home));
@@ -633,9 +639,10 @@ void check_node_syntax(struct finding *finding, const struct settings *settings)
         finding_add(finding, RESULT_OK, "the syntax is right in %s; the values were not tried",
                     names);
     else
-        finding_add(finding, RESULT_UNKNOWN,
-                    "not checked, as the node's home has no config.toml: `stagger setup "
-                    "--process-home DIR` sets a different home");
+        finding_add_with_command(
+            finding, RESULT_UNKNOWN,
+            "not checked, as the node's home has no config.toml: `stagger setup "
+            "--process-home DIR` sets a different home");
 }
 
 bool check_node_values(const struct settings *settings, const char *binary,
@@ -660,5 +667,5 @@ void check_node_toml(struct finding *finding, const struct settings *settings)
     check_node_syntax(finding, settings);
     if (finding->result != RESULT_FAILED && check_find_binary(settings, NULL, binary) &&
         !check_node_values(settings, binary, error, &why))
-        finding_add(finding, RESULT_FAILED, "%s", why.text);
+        finding_add_with_command(finding, RESULT_FAILED, "%s", why.text);
 }

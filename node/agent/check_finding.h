@@ -17,16 +17,20 @@ struct finding {
     /* If the text ends with a command: what comes before that, and the command if it repairs. */
     char cause[2 * FAULT_MAX];
     struct shell_line repair;
-    bool is_of_problem, has_command; /* it is a problem's text, and a step of that has one */
-    uint32_t problems;               /* in the settings */
+    bool has_command;  /* whoever has made the text has put a command into it */
+    uint32_t problems; /* in the settings */
 };
 
-/* Both keep the result and its text if it is the worst so far. */
+/* These keep the result and its text if it is the worst so far. `stagger check` adds a command of
+ * its own to a text, unless that was added with one. */
 __attribute__((format(printf, 3, 4))) void finding_add(struct finding *finding, enum result result,
                                                        const char *format, ...);
-__attribute__((format(printf, 3, 0))) void finding_add_list(struct finding *finding,
-                                                            enum result result, const char *format,
-                                                            va_list arguments);
+__attribute__((format(printf, 3, 4))) void finding_add_with_command(struct finding *finding,
+                                                                    enum result result,
+                                                                    const char *format, ...);
+__attribute__((format(printf, 4, 0))) void finding_add_list(struct finding *finding,
+                                                            enum result result, bool has_command,
+                                                            const char *format, va_list arguments);
 /* Does the same for a finding that this command repairs. */
 __attribute__((format(printf, 4, 5))) void finding_add_with_repair(struct finding *finding,
                                                                    enum result result,

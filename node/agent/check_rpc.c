@@ -37,13 +37,14 @@ void check_node_rpc_port(struct finding *finding, const struct settings *setting
         return;
     /* A process that cannot be seen might have a flag for its port. */
     bool are_flags_known = pid > 0 || runtime_driver(settings)->is_parent;
-    finding_add(finding, are_flags_known ? RESULT_WARNING : RESULT_NOTE,
-                "the node's RPC is on port %u, but laddr in its config.toml has %u now, where the "
-                "agent would not find it after a restart: put %u back, or %s at that restart; then "
-                "`stagger check`",
-                present_port, next_port, present_port,
-                agents_port == present_port ? "change chain.node and restart the agent"
-                                            : "change what forwards chain.node to the node");
+    finding_add_with_command(
+        finding, are_flags_known ? RESULT_WARNING : RESULT_NOTE,
+        "the node's RPC is on port %u, but laddr in its config.toml has %u now, where the "
+        "agent would not find it after a restart: put %u back, or %s at that restart; then "
+        "`stagger check`",
+        present_port, next_port, present_port,
+        agents_port == present_port ? "change chain.node and restart the agent"
+                                    : "change what forwards chain.node to the node");
 }
 
 uint16_t check_find_other_rpc_port(const struct settings *settings)

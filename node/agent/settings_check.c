@@ -51,35 +51,59 @@ struct check {
     struct fault fault; /* of what was asked last */
 };
 
-static void tell_fault(struct check *check, enum check_remark remark)
+static void tell_fault(struct check *check, enum check_remark remark, bool has_command)
 {
     check->faults++;
-    check->tell(check->owner, check->topic, remark, check->fault.text);
+    check->tell(check->owner, check->topic, remark, check->fault.text, has_command);
 }
 
 /* Tells the fault unless all was well. */
 static bool expect(struct check *check, bool good)
 {
     if (!good)
-        tell_fault(check, REMARK_FAULT);
+        tell_fault(check, REMARK_FAULT, false);
     return good;
 }
 
 static void note(const struct check *check, const char *line)
 {
-    check->tell(check->owner, check->topic, REMARK_NOTE, line);
+    check->tell(check->owner, check->topic, REMARK_NOTE, line, false);
+}
+
+static void note_with_command(const struct check *check, const char *line)
+{
+    check->tell(check->owner, check->topic, REMARK_NOTE, line, true);
+}
+
+__attribute__((format(printf, 4, 0))) static void tell_refusal(struct check *check,
+                                                               enum setting setting,
+                                                               bool has_command, const char *format,
+                                                               va_list list)
+{
+    char text[FAULT_MAX];
+    vsnprintf(text, sizeof text, format, list);
+    (void)!settings_refuse(check->settings, setting, &check->fault, "%s", text);
+    tell_fault(check, setting == SETTING_ACCOUNT_KEY ? REMARK_KEY_FAULT : REMARK_FAULT,
+               has_command);
 }
 
 __attribute__((format(printf, 3, 4))) static void refuse(struct check *check, enum setting setting,
                                                          const char *format, ...)
 {
-    char text[FAULT_MAX];
     va_list list;
     va_start(list, format);
-    vsnprintf(text, sizeof text, format, list);
+    tell_refusal(check, setting, false, format, list);
     va_end(list);
-    (void)!settings_refuse(check->settings, setting, &check->fault, "%s", text);
-    tell_fault(check, setting == SETTING_ACCOUNT_KEY ? REMARK_KEY_FAULT : REMARK_FAULT);
+}
+
+__attribute__((format(printf, 3, 4))) static void refuse_with_command(struct check *check,
+                                                                      enum setting setting,
+                                                                      const char *format, ...)
+{
+    va_list list;
+    va_start(list, format);
+    tell_refusal(check, setting, true, format, list);
+    va_end(list);
 }
 
 static const char *text_of(const struct check *check, enum setting setting)
@@ -169,7 +193,7 @@ static bool check_folder(struct check *check)
     snprintf(above, sizeof above, "%s", dir);
     go_up(above);
     if (stat(dir, &about) == 0 && !S_ISDIR(about.st_mode))
-        refuse(check, SETTING_AGENT_DIR,
+        refuse_with_command(check, SETTING_AGENT_DIR,
                "%.200s is not a directory: `stagger setup --dir DIR` names one", dir);
     else if (folder < 0 && !missing)
         refuse(check, SETTING_AGENT_DIR, "%s", check->fault.text);
@@ -265,7 +289,7 @@ static void check_endpoints(struct check *check)
     if (count == 0 && given(check, SETTING_GOSSIP_LISTEN))
         note(check, "gossip.listen: other agents do not learn the address; set gossip.advertise");
     if (count == 0 && !given(check, SETTING_GOSSIP_SEEDS))
-        note(check, "gossip: no seeds: turns work without other agents, but upgrades need them to "
+        note_with_command(check, "gossip: no seeds: turns work without other agents, but upgrades need them to "
                     "count who is ready: `stagger setup --seeds LIST`");
 }
 
@@ -300,7 +324,7 @@ static void note_second_signer_risks(const struct check *check)
     if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
         !settings_given(settings, SETTING_GROUP_MEMBERS) &&
         node_options_read_double_sign_check(home) == 0)
-        note(check, "the agent sees only its own node, and might notice a second signer too late: "
+        note_with_command(check, "the agent sees only its own node, and might notice a second signer too late: "
                     "`stagger setup --others URLS`");
 }
 
@@ -351,7 +375,7 @@ static bool check_rights(struct check *check, const char *home)
         if (faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0 || errno == ENOENT)
             continue;
         check->topic = TOPIC_RIGHTS;
-        refuse(
+        refuse_with_command(
             check, SETTING_PROCESS_HOME,
             "%.200s cannot be written to (%s), and the agent starts the node as its own user: run "
             "it as the node's (`stagger setup --user NAME`)",
@@ -399,7 +423,7 @@ static void check_process(struct check *check)
         return;
     check_arguments(check, path, tree.home);
     if (!cosmovisor_is_ours(&tree, fault))
-        note(check, fault->text);
+        note_with_command(check, fault->text);
     expect(check, preupgrade_check(&tree, fault));
     check->topic = TOPIC_BACKUP;
     check_backups(check);
@@ -412,12 +436,12 @@ static void check_engine(struct check *check, enum setting setting)
     const struct passwd *user = getpwuid(geteuid());
     struct stat about;
     if (stat(socket, &about) != 0 || !S_ISSOCK(about.st_mode))
-        refuse(
+        refuse_with_command(
             check, setting,
             "%.200s is not a socket: is the Docker Engine running? `systemctl start docker` starts it",
             socket);
     else if (!disk_allows(socket, R_OK | W_OK))
-        refuse(check, setting,
+        refuse_with_command(check, setting,
                "%.200s: %s; add the agent's user to the group docker: `usermod -aG docker %s`",
                socket, strerror(errno), user ? user->pw_name : "USER");
 }
@@ -472,9 +496,9 @@ static void note_shared_host(const struct check *check)
 {
     char path[SETTINGS_PATH_MAX];
     if (given(check, SETTING_AGENT_REBOOT_REQUIRED) && settings_beside(0, path))
-        note(check, "agent.reboot_required" SHARED_HOST);
+        note_with_command(check, "agent.reboot_required" SHARED_HOST);
     if (given(check, SETTING_WEB_FLEET_LOCK) && settings_beside(0, path))
-        note(check, "web.fleet_lock" SHARED_HOST);
+        note_with_command(check, "web.fleet_lock" SHARED_HOST);
 }
 
 static void check_commands_and_hooks(struct check *check)
@@ -513,11 +537,11 @@ static void check_runtime(struct check *check)
                       resource_check_install_methods(settings, &check->fault));
     const char *home = place_home(settings);
     if (driver->starts && (!home || !disk_allows(home, R_OK)))
-        note(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
+        note_with_command(check, "process.home: not set, or it cannot be read: two agents, or an agent and "
                     "`stagger backup`, could work on this node at the same time");
     check->topic = TOPIC_BACKUP;
     if (backup_is_out_of_reach(settings) && !backup_check_reach(settings, NULL))
-        note(check, "process.home: the agent cannot write there, so it makes no backup, and "
+        note_with_command(check, "process.home: the agent cannot write there, so it makes no backup, and "
                     "refuses patches; see `stagger setup --user NAME`");
     struct backup backup;
     uint32_t backups = 0;
@@ -529,7 +553,7 @@ static void check_runtime(struct check *check)
                  "process.home: turns install no new version, as the agent can make no backup "
                  "there: %.300s; see `stagger setup --user NAME`",
                  check->fault.text);
-        note(check, line);
+        note_with_command(check, line);
     }
     check->topic = TOPIC_SETTINGS;
     if (driver->starts)
@@ -590,7 +614,7 @@ static bool note_files_to_come(const struct check *check, const char *section)
             continue;
         snprintf(line, sizeof line, "not checked: [%s], as the file of %s.%s does not exist yet",
                  section, section, row->key);
-        check->tell(check->owner, check->topic, REMARK_UNTRIED, line);
+        check->tell(check->owner, check->topic, REMARK_UNTRIED, line, false);
         has_some = true;
     }
     return has_some;

@@ -45,8 +45,9 @@ static inline bool remark_is_fault(enum check_remark remark)
     return remark == REMARK_FAULT || remark == REMARK_KEY_FAULT;
 }
 
+/* `has_command` means that the line says what to type. */
 typedef void settings_check_tell(void *owner, enum check_topic topic, enum check_remark remark,
-                                 const char *line);
+                                 const char *line, bool has_command);
 
 /* Tells every fault, and notes for what may be meant. Returns how many faults there were. */
 uint32_t settings_check(const struct settings *settings, settings_check_tell *tell, void *owner);

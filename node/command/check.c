@@ -61,7 +61,8 @@ struct host_check {
     struct finding findings[TOPIC_COUNT];
 };
 
-/* Keeps the finding if it is the topic's worst so far. */
+/* These keep the finding if it is the topic's worst so far. The second is for a text that says what
+ * to type. */
 __attribute__((format(printf, 4, 5))) static void add_finding(struct host_check *check,
                                                               enum check_topic topic,
                                                               enum result result,
@@ -69,7 +70,18 @@ __attribute__((format(printf, 4, 5))) static void add_finding(struct host_check 
 {
     va_list arguments;
     va_start(arguments, format);
-    finding_add_list(&check->findings[topic], result, format, arguments);
+    finding_add_list(&check->findings[topic], result, false, format, arguments);
+    va_end(arguments);
+}
+
+__attribute__((format(printf, 4, 5))) static void add_with_command(struct host_check *check,
+                                                                   enum check_topic topic,
+                                                                   enum result result,
+                                                                   const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    finding_add_list(&check->findings[topic], result, true, format, arguments);
     va_end(arguments);
 }
 
@@ -119,7 +131,6 @@ static void check_concerns(struct host_check *check, const json_t *concerns)
             continue;
         finding_add(finding, result, "%s", in_text(concern, "text"));
         finding->wording = problem_get_row(problem_parse_code(in_text(concern, "code")))->headline;
-        finding->is_of_problem = true;
         finding->has_command = has_concern_command(concern);
     }
 }
@@ -135,11 +146,11 @@ static void check_members(struct host_check *check, const json_t *group)
     {
         const char *state = in_text(member, "state");
         if (strcmp(state, "healthy") != 0)
-            add_finding(check, TOPIC_GROUP,
-                        strcmp(state, "trial") == 0 ? RESULT_NOTE : RESULT_WARNING,
-                        "a member is not ready: %s %s; run `stagger check` on its host",
-                        in_text(member, *in_text(member, "name") ? "name" : "url"),
-                        in_text(member, "text"));
+            add_with_command(check, TOPIC_GROUP,
+                             strcmp(state, "trial") == 0 ? RESULT_NOTE : RESULT_WARNING,
+                             "a member is not ready: %s %s; run `stagger check` on its host",
+                             in_text(member, *in_text(member, "name") ? "name" : "url"),
+                             in_text(member, "text"));
     }
 }
 
@@ -159,13 +170,15 @@ static void check_upgrade(struct host_check *check, const json_t *status)
                     "not checked, as proposals cannot be read: %s",
                     in_text(status, "proposals_trouble"));
     else if (!json_object_get(status, "head") || !in_bool(check->running.answer, "plan_read"))
-        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
-                    "not checked, as the agent has not told what the chain plans: `stagger chain "
-                    "plan` asks the node");
+        add_with_command(
+            check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+            "not checked, as the agent has not told what the chain plans: `stagger chain "
+            "plan` asks the node");
     else if (json_is_object(json_object_get(status, "plan")))
-        add_finding(check, TOPIC_UPGRADE, RESULT_UNKNOWN,
-                    "not checked whether this node is ready for the upgrade that the chain plans: "
-                    "`stagger chain plan` shows it");
+        add_with_command(
+            check, TOPIC_UPGRADE, RESULT_UNKNOWN,
+            "not checked whether this node is ready for the upgrade that the chain plans: "
+            "`stagger chain plan` shows it");
     else
         add_finding(check, TOPIC_UPGRADE, RESULT_OK, "no upgrade is scheduled");
 }
@@ -189,18 +202,18 @@ static void describe_key(struct host_check *check, const struct settings *settin
                     "watch whether it signs elsewhere",
                     name);
     else if (*address && !check->running.answer)
-        add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
-                    "not checked whether the key of %s signs elsewhere, as the agent "
-                    "has not said so: repeat `stagger check`",
-                    name);
+        add_with_command(check, TOPIC_KEY, RESULT_UNKNOWN,
+                         "not checked whether the key of %s signs elsewhere, as the agent "
+                         "has not said so: repeat `stagger check`",
+                         name);
     else if (*address &&
              (!json_object_get(status, "head") || !in_bool(check->running.answer, "key_watched")))
-        add_finding(check, TOPIC_KEY, RESULT_UNKNOWN,
-                    "not checked whether the key of %s signs elsewhere, as the agent "
-                    "does not watch it now: `stagger status`",
-                    name);
+        add_with_command(check, TOPIC_KEY, RESULT_UNKNOWN,
+                         "not checked whether the key of %s signs elsewhere, as the agent "
+                         "does not watch it now: `stagger status`",
+                         name);
     else if (*unnoticed)
-        add_finding(check, TOPIC_KEY, RESULT_WARNING, "%s", unnoticed);
+        add_with_command(check, TOPIC_KEY, RESULT_WARNING, "%s", unnoticed);
     else if (*address)
         add_finding(check, TOPIC_KEY, RESULT_OK,
                     "that of %s; no second signer is seen, but one shows only after it has signed",
@@ -213,18 +226,18 @@ static json_t *check_agent(struct host_check *check, const struct settings *sett
     struct fault fault;
     json_t *status;
     if (control_check_status(settings, COMMAND, &status, &fault) != CONTROL_HEARD) {
-        add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
+        add_with_command(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
         return NULL;
     }
     running_ask_agent(&check->running, settings);
     if (no_agent_explain_bar(settings, &fault))
-        add_finding(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
+        add_with_command(check, TOPIC_AGENT, RESULT_FAILED, "%s", fault.text);
     bool is_ready = *in_text(status, "state") != '\0';
     add_finding(check, TOPIC_AGENT, is_ready ? RESULT_OK : RESULT_NOTE, "%s",
                 in_text(status, "state_sentence"));
     if (in_bool(status, "held"))
-        add_finding(check, TOPIC_AGENT, RESULT_NOTE,
-                    "turns are on hold: `stagger unhold` allows them");
+        add_with_command(check, TOPIC_AGENT, RESULT_NOTE,
+                         "turns are on hold: `stagger unhold` allows them");
     check_concerns(check, json_object_get(status, "concerns"));
     check_members(check, json_object_get(status, "group"));
     check_upgrade(check, status);
@@ -242,7 +255,7 @@ static void check_peers(struct host_check *check, struct session *session)
         add_finding(check, TOPIC_PEERS, RESULT_UNKNOWN,
                     "not checked, as the node does not list them: %s", fault.text);
     else if (json_array_size(ids) == 0)
-        add_finding(
+        add_with_command(
             check, TOPIC_PEERS, RESULT_FAILED,
             "the node has none: check persistent_peers in its config.toml, then `stagger reboot`");
     else
@@ -257,7 +270,7 @@ static void check_chain_can_be_followed(struct host_check *check, const struct s
     const char *obstacle =
         settings_chain(settings)->watches_only ? session_find_obstacle(session) : "";
     if (*obstacle)
-        add_finding(check, TOPIC_NODE, RESULT_FAILED, "%s", obstacle);
+        add_with_command(check, TOPIC_NODE, RESULT_FAILED, "%s", obstacle);
 }
 
 /* Reports a node that does not answer, and adds its port if that is not the agent's. The agent can
@@ -266,14 +279,17 @@ static void report_silent_node(struct host_check *check, const struct settings *
                                const json_t *agent, const char *why)
 {
     if (strcmp(in_text(agent, "errand"), "maintenance") == 0) {
-        add_finding(check, TOPIC_NODE, RESULT_WARNING,
-                    "it is down for maintenance: `stagger unpause` ends that");
+        add_with_command(check, TOPIC_NODE, RESULT_WARNING,
+                         "it is down for maintenance: `stagger unpause` ends that");
         return;
     }
-    add_finding(check, TOPIC_NODE, RESULT_FAILED, "it does not answer: %s; %s", why,
-                agent ? "`stagger status` shows why"
-                      : advice_describe(remedy_advise_log(settings)).text);
     struct finding *finding = &check->findings[TOPIC_NODE];
+    const struct advice log = remedy_advise_log(settings);
+    if (agent || shell_has_command(&log.command))
+        finding_add_with_command(finding, RESULT_FAILED, "it does not answer: %s; %s", why,
+                                 agent ? "`stagger status` shows why" : advice_describe(log).text);
+    else
+        finding_add(finding, RESULT_FAILED, "it does not answer: %s", why);
     size_t length = strlen(finding->text);
     uint16_t port = check_find_other_rpc_port(settings);
     if (port != 0)
@@ -301,9 +317,10 @@ static void check_node(struct host_check *check, struct settings *settings, cons
     struct fault fault;
     struct reply_status node;
     if (running_withholds_setting(&check->running, "chain", "node")) {
-        add_finding(check, TOPIC_NODE, RESULT_UNKNOWN,
-                    "not checked, as the agent's chain.node has a secret that this command lacks: "
-                    "`stagger status` shows what the agent sees");
+        add_with_command(
+            check, TOPIC_NODE, RESULT_UNKNOWN,
+            "not checked, as the agent's chain.node has a secret that this command lacks: "
+            "`stagger status` shows what the agent sees");
         return;
     }
     struct session *session = session_open_any(COMMAND, settings, &fault);
@@ -326,8 +343,17 @@ static void check_node(struct host_check *check, struct settings *settings, cons
 
 /* --- the settings and the disk --- */
 
+static void add_settings_line(struct host_check *check, enum check_topic topic, enum result result,
+                              const char *line, bool has_command)
+{
+    if (has_command)
+        add_with_command(check, topic, result, "%s", line);
+    else
+        add_finding(check, topic, result, "%s", line);
+}
+
 static void on_setting_checked(void *owner, enum check_topic topic, enum check_remark remark,
-                               const char *line)
+                               const char *line, bool has_command)
 {
     struct host_check *check = owner;
     bool is_fault = remark_is_fault(remark);
@@ -338,18 +364,18 @@ static void on_setting_checked(void *owner, enum check_topic topic, enum check_r
     char advice[FAULT_MAX];
     check->findings[topic].problems++;
     if (is_fault && check->has_file_changed)
-        add_finding(check, topic, RESULT_FAILED, "%s; the file has changed since: %s", line,
-                    running_advise_restart(&check->running, advice));
+        add_with_command(check, topic, RESULT_FAILED, "%s; the file has changed since: %s", line,
+                         running_advise_restart(&check->running, advice));
     else
-        add_finding(check, topic, is_fault ? RESULT_FAILED : RESULT_NOTE, "%s", line);
+        add_settings_line(check, topic, is_fault ? RESULT_FAILED : RESULT_NOTE, line, has_command);
 }
 
 /* Keeps the faults of settings that the agent will read at its next start. */
 static void on_next_setting_checked(void *owner, enum check_topic topic, enum check_remark remark,
-                                    const char *line)
+                                    const char *line, bool has_command)
 {
     if (remark_is_fault(remark))
-        add_finding(owner, topic, RESULT_FAILED, "%s", line);
+        add_settings_line(owner, topic, RESULT_FAILED, line, has_command);
 }
 
 static void check_compose_keeps_image(struct host_check *check, const struct settings *settings)
@@ -357,8 +383,8 @@ static void check_compose_keeps_image(struct host_check *check, const struct set
     struct fault why;
     enum compose_risk risk = compose_judge_risk(settings, &why);
     if (risk != COMPOSE_NO_RISK)
-        add_finding(check, TOPIC_SETTINGS, risk == COMPOSE_GOES_BACK ? RESULT_WARNING : RESULT_NOTE,
-                    "%s", why.text);
+        add_with_command(check, TOPIC_SETTINGS,
+                         risk == COMPOSE_GOES_BACK ? RESULT_WARNING : RESULT_NOTE, "%s", why.text);
 }
 
 static void check_container_starts_node(struct host_check *check, const struct settings *settings)
@@ -378,7 +404,7 @@ static void check_unit_heeds_boot_bar(struct host_check *check, const struct set
     if (!config || runtime_driver(settings)->keeper != KEEPER_UNIT ||
         settings_given(settings, SETTING_SYSTEMD_BUS) || boot_bar_has_dropin(settings))
         return;
-    add_finding(
+    add_with_command(
         check, TOPIC_SETTINGS, RESULT_WARNING,
         "a boot would start the node in a maintenance, or next to a spare: %s",
         advice_describe(advice_offer(remedy_make_setup_command(config, "--yes"), "prevent that"))
@@ -392,17 +418,19 @@ static void check_room(struct host_check *check, const struct settings *settings
     char room[FAULT_MAX];
     uint32_t count = 0;
     if (!place_home(settings) || !runtime_driver(settings)->starts)
-        add_finding(check, TOPIC_BACKUP, RESULT_NOTE,
-                    "none is made without process.home and a driver: `stagger setup` finds them");
+        add_with_command(
+            check, TOPIC_BACKUP, RESULT_NOTE,
+            "none is made without process.home and a driver: `stagger setup` finds them");
     else if (backup_count(settings, &count, &fault) && count == 0)
-        add_finding(check, TOPIC_BACKUP, RESULT_NOTE,
-                    "none is made: `stagger setup --process-backups 2` keeps two");
+        add_with_command(check, TOPIC_BACKUP, RESULT_NOTE,
+                         "none is made: `stagger setup --process-backups 2` keeps two");
     else if (!backup_open(&backup, settings, &fault) ||
              (*backup.data && !backup_measure(&backup, room, sizeof room, &fault)))
         add_finding(check, TOPIC_BACKUP, RESULT_FAILED, "none can be made: %s", fault.text);
     else if (!*backup.data)
-        add_finding(check, TOPIC_BACKUP, RESULT_UNKNOWN,
-                    "not checked, as the node has no data yet: run `stagger check` again later");
+        add_with_command(
+            check, TOPIC_BACKUP, RESULT_UNKNOWN,
+            "not checked, as the node has no data yet: run `stagger check` again later");
     else
         add_finding(check, TOPIC_BACKUP, RESULT_OK, "%s", room);
 }
@@ -416,16 +444,16 @@ static void check_free_space(struct host_check *check, const struct settings *se
         const struct shell_line show = free_space_make_command(&space);
         free_space_describe(&space, figures);
         if (space.limit_percent < 100)
-            add_finding(check, TOPIC_DISK,
-                        backup_is_full(space.folder) ? RESULT_FAILED : RESULT_WARNING,
-                        "%s: make room (`%s`)", figures, shell_write_line(&show, line));
+            add_with_command(check, TOPIC_DISK,
+                             backup_is_full(space.folder) ? RESULT_FAILED : RESULT_WARNING,
+                             "%s: make room (`%s`)", figures, shell_write_line(&show, line));
         else
             add_finding(check, TOPIC_DISK, RESULT_OK, "%s", figures);
     }
     if (!has_node)
-        add_finding(check, TOPIC_DISK, RESULT_UNKNOWN,
-                    "not checked, as the node's data cannot be found: `stagger setup "
-                    "--process-home DIR` sets its home");
+        add_with_command(check, TOPIC_DISK, RESULT_UNKNOWN,
+                         "not checked, as the node's data cannot be found: `stagger setup "
+                         "--process-home DIR` sets its home");
 }
 
 /* Says that the agent can use its folders, if settings_check() could try that as the agent's
@@ -437,10 +465,11 @@ static void describe_rights(struct host_check *check, const struct settings *set
     if (user.uid == 0 || user.uid == geteuid())
         add_finding(check, TOPIC_RIGHTS, RESULT_OK, "the agent can use its folders");
     else
-        add_finding(check, TOPIC_RIGHTS, RESULT_UNKNOWN,
-                    "not checked, as this command cannot act as the agent's user %s: run `stagger "
-                    "check` as that user",
-                    rights_name_user(user));
+        add_with_command(
+            check, TOPIC_RIGHTS, RESULT_UNKNOWN,
+            "not checked, as this command cannot act as the agent's user %s: run `stagger "
+            "check` as that user",
+            rights_name_user(user));
 }
 
 static void check_settings(struct host_check *check, const struct settings *settings,
@@ -451,10 +480,10 @@ static void check_settings(struct host_check *check, const struct settings *sett
     check_compose_keeps_image(check, settings);
     check_unit_heeds_boot_bar(check, settings);
     if (driver->reinit && !settings_given(settings, driver->reinit))
-        add_finding(check, TOPIC_SETTINGS, RESULT_NOTE,
-                    "nothing installs a patch: set %s.reinit, "
-                    "or let the agent run the node with `stagger setup --runtime process`",
-                    driver->name);
+        add_with_command(check, TOPIC_SETTINGS, RESULT_NOTE,
+                         "nothing installs a patch: set %s.reinit, "
+                         "or let the agent run the node with `stagger setup --runtime process`",
+                         driver->name);
     (void)settings_check(settings, on_setting_checked, check);
     add_finding(check, TOPIC_SETTINGS, RESULT_OK, "%s, with the driver %s", file ? file : "no file",
                 driver->name);
@@ -495,9 +524,9 @@ static struct settings *choose_settings(struct host_check *check, struct setting
 {
     if (!running_adopt_settings(&check->running)) {
         if (status)
-            add_finding(check, TOPIC_SETTINGS, RESULT_UNKNOWN,
-                        "not checked whether the agent runs with these settings: "
-                        "run `stagger check` as its user");
+            add_with_command(check, TOPIC_SETTINGS, RESULT_UNKNOWN,
+                             "not checked whether the agent runs with these settings: "
+                             "run `stagger check` as its user");
         return of_file;
     }
     check->has_file_changed =
@@ -513,10 +542,8 @@ static json_t *build_line(const struct host_check *check, enum check_topic topic
 {
     const struct finding *finding = &check->findings[topic];
     char text[MESSAGE_TEXT_MAX + 200], command[80] = "", more[80] = "";
-    bool has_command =
-        finding->is_of_problem ? finding->has_command : strchr(finding->text, '`') != NULL;
-    if (finding->result > RESULT_OK && !has_command)
-        snprintf(command, sizeof command, ": `%s`", topics[topic].command);
+    if (finding->result > RESULT_OK && !finding->has_command)
+        snprintf(command, sizeof command, "; see `%s`", topics[topic].command);
     if (finding->problems > 1)
         snprintf(more, sizeof more, " (`stagger run --check-config` has %" PRIu32 " more)",
                  finding->problems - 1);
@@ -617,9 +644,9 @@ static bool write_report(struct command_call *call, json_t *facts)
 static json_t *check_host(struct host_check *check, const struct command_call *call)
 {
     if (*call->unread.text) {
-        add_finding(check, TOPIC_SETTINGS, RESULT_FAILED, "they cannot be read: %s%s",
-                    call->unread.text,
-                    call->has_unread_advice ? "" : "; correct that, then `stagger check`");
+        add_with_command(check, TOPIC_SETTINGS, RESULT_FAILED, "they cannot be read: %s%s",
+                         call->unread.text,
+                         call->has_unread_advice ? "" : "; correct that, then `stagger check`");
         return json_object();
     }
     bool is_unnamed;

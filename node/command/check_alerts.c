@@ -24,10 +24,11 @@ static void judge_last_delivery(struct finding *finding, const char *dir, enum r
     char age[INPUT_DURATION_MAX];
     struct delivery last;
     if (!delivery_load(dir, type, fingerprint, &last)) {
-        finding_add(finding, RESULT_UNKNOWN,
-                    "not checked whether notify.%s accepts messages, as no delivery is known: "
-                    "`stagger notify --test` sends one",
-                    key);
+        finding_add_with_command(
+            finding, RESULT_UNKNOWN,
+            "not checked whether notify.%s accepts messages, as no delivery is known: "
+            "`stagger notify --test` sends one",
+            key);
         return;
     }
     const int64_t age_ms = zclock_time() - last.time_ms;
@@ -36,10 +37,11 @@ static void judge_last_delivery(struct finding *finding, const char *dir, enum r
     if (last.is_taken)
         snprintf(accepted + used, FAULT_MAX - used, "%s%s %s ago", used ? ", " : "", name, age);
     else
-        finding_add(finding, RESULT_FAILED,
-                    "notify.%s has not accepted its last message, %s ago: %s; fix that, then "
-                    "`stagger notify --test`",
-                    key, age, last.text);
+        finding_add_with_command(
+            finding, RESULT_FAILED,
+            "notify.%s has not accepted its last message, %s ago: %s; fix that, then "
+            "`stagger notify --test`",
+            key, age, last.text);
 }
 
 void check_receivers(struct finding *finding, const struct settings *settings,
@@ -56,25 +58,28 @@ void check_receivers(struct finding *finding, const struct settings *settings,
         const char *fingerprint =
             in_text(running_withholds_setting(running, "notify", key) ? loaded : present, name);
         if (strcmp(fingerprint, in_text(loaded, name)) != 0)
-            finding_add(finding, RESULT_WARNING,
-                        "the agent has not loaded the change in the file of notify.%s: %s", key,
-                        running_advise_restart(running, advice));
+            finding_add_with_command(
+                finding, RESULT_WARNING,
+                "the agent has not loaded the change in the file of notify.%s: %s", key,
+                running_advise_restart(running, advice));
         else if (*fingerprint)
             judge_last_delivery(finding, settings_text(settings, SETTING_AGENT_DIR), type,
                                 fingerprint, accepted);
     }
     if (count == 0)
-        finding_add(finding, RESULT_NOTE,
-                    "no one is notified: `stagger setup --notify-slack FILE`, "
-                    "with a webhook's URL in that file");
+        finding_add_with_command(finding, RESULT_NOTE,
+                                 "no one is notified: `stagger setup --notify-slack FILE`, "
+                                 "with a webhook's URL in that file");
     else if (count == 1 && receivers.list[RECEIVER_HEARTBEAT].url)
-        finding_add(finding, RESULT_NOTE,
-                    "there is a heartbeat, but no one gets alerts: `stagger setup --notify-slack "
-                    "FILE`, with a webhook's URL in that file");
+        finding_add_with_command(
+            finding, RESULT_NOTE,
+            "there is a heartbeat, but no one gets alerts: `stagger setup --notify-slack "
+            "FILE`, with a webhook's URL in that file");
     else if (!has_any_route(&receivers))
-        finding_add(finding, RESULT_WARNING,
-                    "no one is notified, because of notify.rules: `stagger notify` shows who gets "
-                    "what");
+        finding_add_with_command(
+            finding, RESULT_WARNING,
+            "no one is notified, because of notify.rules: `stagger notify` shows who gets "
+            "what");
     else
         finding_add(finding, RESULT_OK, "each receiver has accepted its last message: %s",
                     accepted);

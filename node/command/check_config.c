@@ -44,7 +44,7 @@ static void become_agents_user(const struct settings *settings, settings_check_t
     if (bound)
         (void)prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
     text_fit(line, sizeof line, "checked as the user %s, who owns agent.dir", user.name);
-    tell(owner, TOPIC_RIGHTS, REMARK_PASSED, line);
+    tell(owner, TOPIC_RIGHTS, REMARK_PASSED, line, false);
 }
 
 static void advise_tightening(const struct settings *settings, settings_check_tell *tell,
@@ -57,7 +57,7 @@ static void advise_tightening(const struct settings *settings, settings_check_te
     if (file)
         tighten_list_advice(&here, file, settings, notes);
     for (size_t i = 0; i < json_array_size(notes); i++)
-        tell(owner, TOPIC_RIGHTS, REMARK_NOTE, in_list(notes, i));
+        tell(owner, TOPIC_RIGHTS, REMARK_NOTE, in_list(notes, i), true);
     json_decref(notes);
 }
 

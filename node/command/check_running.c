@@ -120,9 +120,10 @@ bool running_compare_settings(struct finding *finding, const struct running_agen
     uint32_t count = 0;
     bool is_unnamed, are_live = true;
     if (*agents_file && !settings_file(next, &is_unnamed)) {
-        finding_add(finding, RESULT_UNKNOWN,
-                    "not checked whether the agent's file has changed: `stagger check --config %s`",
-                    shell_quote_word(agents_file, text));
+        finding_add_with_command(
+            finding, RESULT_UNKNOWN,
+            "not checked whether the agent's file has changed: `stagger check --config %s`",
+            shell_quote_word(agents_file, text));
         return false;
     }
     if (!settings_apply_snapshot(next, json_object_get(running->answer, "settings"),
@@ -141,9 +142,9 @@ bool running_compare_settings(struct finding *finding, const struct running_agen
                      setting_row(i)->section, setting_row(i)->key);
     }
     if (count > 0)
-        finding_add(finding, RESULT_WARNING, "the agent has not loaded the change of %s%s: %s",
-                    names, count > NAMED_MAX ? " and more" : "",
-                    are_live ? advise_reload(running, text)
-                             : running_advise_restart(running, text));
+        finding_add_with_command(
+            finding, RESULT_WARNING, "the agent has not loaded the change of %s%s: %s", names,
+            count > NAMED_MAX ? " and more" : "",
+            are_live ? advise_reload(running, text) : running_advise_restart(running, text));
     return count > 0;
 }

@@ -319,7 +319,7 @@ int run_agent(struct command_call *call, const struct run_way *way)
 /* --- --check-config --- */
 
 static void on_checked(void *owner, enum check_topic topic, enum check_remark remark,
-                       const char *line)
+                       const char *line, [[maybe_unused]] bool has_command)
 {
     (void)owner, (void)topic;
     stderr_say(COMMAND, "%s%s", remark_is_fault(remark) ? "" : "note: ", line);

@@ -649,7 +649,7 @@ bool setup_write_files(struct setup *setup, struct fault *fault)
 /* Writes a result of the check to the stream `owner`, after 'K' for a fault of account.key, 'F' for
  * any other, or 'N' for a note. */
 static void on_check_result(void *owner, enum check_topic topic, enum check_remark remark,
-                            const char *line)
+                            const char *line, [[maybe_unused]] bool has_command)
 {
     (void)topic;
     int mark = remark == REMARK_KEY_FAULT ? 'K' : remark == REMARK_FAULT ? 'F' : 'N';
@@ -665,15 +665,16 @@ static void check_account(const struct setup *setup, const struct settings *sett
         if (settings_need_account(settings))
             on_check_result(
                 out, TOPIC_KEY, REMARK_UNTRIED,
-                "account: whether this node's validator belongs to it shows when the node answers");
+                "account: whether this node's validator belongs to it shows when the node answers",
+                false);
         return;
     }
     enum network_account found = network_check_account(settings, &fault);
     if (found == ACCOUNT_FITS)
         return;
     (void)fault_within(&fault, "account");
-    on_check_result(out, TOPIC_KEY, found == ACCOUNT_WRONG ? REMARK_FAULT : REMARK_NOTE,
-                    fault.text);
+    on_check_result(out, TOPIC_KEY, found == ACCOUNT_WRONG ? REMARK_FAULT : REMARK_NOTE, fault.text,
+                    false);
 }
 
 /* Reports to `out` each written setting that a file in conf.d overrides. */
@@ -702,22 +703,22 @@ static void check_as_agent_user(const struct setup *setup, FILE *out)
         user = (struct host_user){.uid = setup->config_user.uid, .gid = setup->config_user.gid};
     if (!install_become(&setup->host, &user, setup->after))
         on_check_result(out, TOPIC_SETTINGS, REMARK_UNTRIED,
-                        "the files in it were not checked: only root can do that");
+                        "the files in it were not checked: only root can do that", false);
     else if (settings_read_file(settings, setup->config, &fault) &&
              settings_place_agent(settings, setup->config, &fault)) {
         report_overridden_settings(setup->after, settings, out);
         if (settings_check(settings, on_check_result, out) == 0)
             check_account(setup, settings, out);
     } else
-        on_check_result(out, TOPIC_SETTINGS, REMARK_FAULT, fault.text);
+        on_check_result(out, TOPIC_SETTINGS, REMARK_FAULT, fault.text, false);
     settings_destroy(&settings);
 }
 
 static void on_draft_result(void *owner, enum check_topic topic, enum check_remark remark,
-                            const char *line)
+                            const char *line, [[maybe_unused]] bool has_command)
 {
     if (remark_is_fault(remark) || remark == REMARK_UNTRIED)
-        on_check_result(owner, topic, remark, line);
+        on_check_result(owner, topic, remark, line, has_command);
 }
 
 /* Checks the settings of a dry run in this child process, and writes the faults to `out`. It has

@@ -116,7 +116,7 @@ static void review_confinement(struct review *review)
         if (environment_find_writer(plan->host, in_list(lines, i)).uid != 0)
             words_add_once(plan->notes,
                            "%s runs as root, and another user can change its %s: move that file to "
-                           "/etc, as root's",
+                           "/etc, as root's, then `stagger check`",
                            name, in_list(lines, i));
     plan->user = NULL;
     unit_clear(&unit);
