@@ -145,10 +145,7 @@ void basis_write_json(FILE *out, const struct basis *basis, bool explained)
         return;
     }
     fputs(",\"network\":", out);
-    struct sheet network = {}; /* a page can be made of rows, by --merge */
-    sheet_append_for_page(&network, &basis->network);
-    sheet_write_json(out, &network);
-    sheet_clear(&network);
+    sheet_write_json(out, &basis->network);
     fputs(",\"assumptions\":[", out);
     for (uint32_t i = 0; basis_get_assumption(basis, i, &one); i++) {
         fputs(i ? ",{\"key\":" : "{\"key\":", out);

@@ -198,7 +198,7 @@ static void write_basis(FILE *out, const struct basis *basis)
     fputs("\"basis\":{\"command\":", out);
     report_json_string(out, basis->command);
     struct basis shown = {.command = NULL};
-    sheet_append(&shown.network, &basis->network);
+    sheet_append_for_page(&shown.network, &basis->network);
     basis_copy_for_people(&shown, basis);
     basis_write_json(out, &shown, true);
     basis_clear(&shown);
