@@ -58,10 +58,13 @@ void writer_take_start(struct agent *agent)
     writer_take_event(agent, (struct vitals_event){.kind = VITALS_START});
 }
 
-/* Where the driver sees no runs, what has answered during the step can be the node before it. */
+/* Where the driver sees no runs, what has answered during the step can be the node before it. Any
+ * other driver can have found the node running, as a frozen one, and then its run continues. */
 static void take_successful_start(struct agent *agent, int64_t began_ms)
 {
-    if (!does_driver_see_runs(agent) || agent->vitals.run.began_ms < began_ms)
+    const struct vitals *vitals = &agent->vitals;
+    const bool was_open = vitals->run.answered_ms != 0 && !vitals_has_run_ended(vitals);
+    if (!does_driver_see_runs(agent) || (vitals->run.began_ms < began_ms && !was_open))
         writer_take_event(agent, (struct vitals_event){.kind = VITALS_START});
 }
 
