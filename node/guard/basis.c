@@ -307,12 +307,6 @@ struct advice basis_advise_on_signer_line(const struct agent *agent)
     return difference->staying.has_signer ? working_copy_advise_by_hand(difference) : ADVICE_NONE;
 }
 
-bool basis_has_process_worked(const struct agent *agent)
-{
-    int OPENED handle = is_kept_process(agent) ? identity_open(&agent->guard.loaded.process) : -1;
-    return handle >= 0;
-}
-
 /* Returns whether the node can have reached a halt-height that its operator had set. He has then
  * made an upgrade by hand, which begins no era. The copy has the layout of a node's home. */
 static bool might_have_reached_own_halt(const struct agent *agent)

@@ -29,9 +29,6 @@ void basis_advise_on_settings(const struct agent *agent, bool is_conditional,
 /* Returns the step that names a changed line of the signer, or none. */
 struct advice basis_advise_on_signer_line(const struct agent *agent);
 
-/* Returns whether the process with which the node has last worked still runs. */
-bool basis_has_process_worked(const struct agent *agent);
-
 /* Returns whether no upgrade has come since the node has last worked. */
 bool basis_is_of_present_era(const struct agent *agent);
 

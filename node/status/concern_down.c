@@ -12,7 +12,6 @@
 #include "node/status/concern.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
-#include "node/guard/basis.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/upgrade/report.h"
@@ -50,12 +49,6 @@ void status_explain_peers(const struct agent *agent, struct problem *problem)
         problem_explain(problem, "it has %" PRId64 " peer%s", peers, peers == 1 ? "" : "s");
 }
 
-/* Returns whether a new agent has found the very process that an earlier one has seen work. */
-static bool has_found_run_worked(const struct agent *agent)
-{
-    return agent->vitals.run.origin == VITALS_FROM_BEFORE && basis_has_process_worked(agent);
-}
-
 bool status_is_node_starting(const struct agent *agent)
 {
     const struct vitals *vitals = &agent->vitals;
@@ -66,8 +59,7 @@ bool status_is_node_starting(const struct agent *agent)
                          vitals->exits.count == 0 && is_recent(vitals->opened_ms, WORK_START_MS);
     if (!agent->runtime || !agent_node_is_meant_to_run(agent) || has_failed)
         return false;
-    return (vitals_is_starting(vitals) || waits_at_boot) && !vitals_signs_without_rpc(vitals) &&
-           !has_found_run_worked(agent);
+    return (vitals_is_starting(vitals) || waits_at_boot) && !vitals_signs_without_rpc(vitals);
 }
 
 struct problem status_explain_start(const struct agent *agent)
@@ -125,7 +117,7 @@ bool status_is_node_worked_on(const struct agent *agent)
  * further restart then can keep a node that starts slowly from ever coming up. */
 static bool is_start_unfinished(const struct agent *agent)
 {
-    return can_runtime_see_node(agent) && !has_found_run_worked(agent) &&
+    return can_runtime_see_node(agent) &&
            vitals_is_start_unfinished(&agent->vitals,
                                       settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
 }

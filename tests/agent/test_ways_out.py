@@ -262,6 +262,7 @@ class VersionAndData(Host):
 
     def test_a_frozen_node_keeps_its_restart_when_the_agent_restarts(self) -> None:
         frozen = self.net.pid(0)
+        time.sleep(60)  # for which a new agent can take a process for one that starts
         self.addCleanup(lambda: self.net.pid(0) == frozen and os.kill(frozen, signal.SIGKILL))
         self.world.signal(0, signal.SIGSTOP)
         self.await_concern('"remedy": "stagger reboot"', "node-hangs")
