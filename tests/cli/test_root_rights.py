@@ -242,10 +242,10 @@ class Case(unittest.TestCase):
         self.config = self.folder / "agent.conf"
         self.write_config()
 
-    def write_config(self, agent=None, more=""):
+    def write_config(self, agent=None, more="", kind="cosmos"):
         write(
             self.config,
-            f"[chain]\nkind = cosmos\nnode = http://127.0.0.1:{find_free_port()}\n"
+            f"[chain]\nkind = {kind}\nnode = http://127.0.0.1:{find_free_port()}\n"
             "timeout = 200ms\n"
             f"[account]\nkeys_dir = {self.home}/keys\n[agent]\n"
             f"dir = {agent or self.home / 'agent'}\n[gossip]\noff = yes\n"
@@ -372,9 +372,8 @@ class HostileHome(Case):
         ]
 
     def test_every_command_keeps_to_the_users_rights(self):
-        self.write_config(
-            more=f"[notify]\ncommand = {self.home}/hook\n[hooks]\npre_start = {self.home}/hook\n"
-        )
+        more = f"[notify]\ncommand = {self.home}/hook\n[hooks]\npre_start = {self.home}/hook\n"
+        self.write_config(more=more)
         self.make_roots_copy()
         before, commands, has_run = describe(self.private), list_commands(), set()
         self.assertEqual(set(ARGUMENTS) - set(commands), set())
@@ -383,6 +382,8 @@ class HostileHome(Case):
         for group, links in LINKED.items():
             for command in commands:
                 with self.subTest(links=group, command=command):
+                    is_kiras = command == "upgrade rehearse"
+                    self.write_config(more=more, kind="kira" if is_kiras else "cosmos")
                     self.lay_out(links)
                     self.ran.write_text("")
                     status, output = self.type_command(command)
