@@ -55,7 +55,7 @@ def list_faults_of_arming(history: History, run: Run, height: int) -> Violations
             crossed,
             "the old version has run past the height for want of a turn",
             plan.line,
-            excuse(history, since, crossed, "maintenance", "work-by-hand", "outage", "disk-full"),
+            excuse(history, since, crossed, "maintenance", "work-by-hand", "outage", "no-room"),
         )
 
 
