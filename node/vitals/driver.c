@@ -59,12 +59,15 @@ void writer_take_start(struct agent *agent)
 }
 
 /* Where the driver sees no runs, what has answered during the step can be the node before it. Any
- * other driver can have found the node running, as a frozen one, and then its run continues. */
-static void take_successful_start(struct agent *agent, int64_t began_ms)
+ * other driver can have found the node running, as a frozen one, and then its run continues. A new
+ * agent has had no answer of that, and goes by its process. */
+static void take_successful_start(struct agent *agent, enum coord_step_kind step, int64_t began_ms)
 {
     const struct vitals *vitals = &agent->vitals;
-    const bool was_open = vitals->run.answered_ms != 0 && !vitals_has_run_ended(vitals);
-    if (!does_driver_see_runs(agent) || (vitals->run.began_ms < began_ms && !was_open))
+    const bool is_seen =
+        vitals->run.answered_ms != 0 || (step == STEP_START && runtime_sees_node(agent->runtime));
+    const bool was_running = is_seen && !vitals_has_run_ended(vitals);
+    if (!does_driver_see_runs(agent) || (vitals->run.began_ms < began_ms && !was_running))
         writer_take_event(agent, (struct vitals_event){.kind = VITALS_START});
 }
 
@@ -77,7 +80,7 @@ void writer_take_step(struct agent *agent, enum coord_step_kind step, bool ok, i
         take_exit(agent, VITALS_EXIT_EXPECTED);
     writer_follow_driver(agent);
     if (ok && is_start)
-        take_successful_start(agent, began_ms);
+        take_successful_start(agent, step, began_ms);
     else if (ok && step == STEP_STOP && can_act)
         writer_take_event(agent, (struct vitals_event){.kind = VITALS_STOP});
     writer_refresh_facts(agent);

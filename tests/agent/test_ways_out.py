@@ -10,7 +10,7 @@ import unittest
 from pathlib import Path
 from typing import Any
 
-from tests.runbook.world import World
+from tests.runbook.world import SwitchableProxy, World
 from tests.support.net import poll
 from tests.support.stack_engine import NAME, StackEngine
 
@@ -52,9 +52,12 @@ class Host(unittest.TestCase):
         self.working = SIGNER + self.config.read_text() + INDEX
         self.config.write_text(self.working)
         self.app.write_text(APP)
-        self.agent = self.world.ready(0, settings)
+        self.agent = self.world.ready(0, settings | self.make_more_settings())
         self.kept = self.agent.dir / "working-settings"
         self.world.until((self.kept / "run.json").exists, "the agent has seen the node work")
+
+    def make_more_settings(self) -> dict[str, str]:
+        return {}
 
     def edit(self, file: Path, old: str, new: str) -> None:
         self.assertIn(old, file.read_text())
@@ -185,6 +188,24 @@ class Settings(Host):
         self.type(concern["remedy"])
         self.assertEqual(self.agent.conf.read_text(), working)
         self.await_concern("restart the agent, which")
+
+
+class SettingsWithSilentRpc(Host):
+    def make_more_settings(self) -> dict[str, str]:
+        self.door = SwitchableProxy(self.net.urls[0])
+        return {"chain.node": self.door.url}
+
+    def test_an_edit_is_named_only_once_the_silent_node_has_loaded_it(self) -> None:
+        """A new agent can answer the silence with a start step, which finds the node running."""
+        self.edit(self.app, "default", "nothing")
+        self.door.leads_to("")
+        self.assertEqual(list_commands(self.await_concern("chain.node", "rpc-silent")), [])
+        self.crash()
+        concern = self.await_concern("app.toml", "rpc-silent")
+        self.assertNotIn("remedy", concern)
+        self.edit(self.app, "halt-height = 0", "halt-height = 9000000")
+        merged = self.kept / "put-back/app.toml"
+        self.world.until(lambda: "9000000" in merged.read_text(), "the merged file follows")
 
 
 class Container(unittest.TestCase):

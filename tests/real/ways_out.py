@@ -33,6 +33,7 @@ FAILED = 4  # the exit status of work that has failed
 PROVING_BLOCKS = 5  # after which the agent has seen a run work
 AHEAD = 60  # blocks to an upgrade's height
 JAIL_WINDOW, JAIL_S = 30, 10
+START_S = 60  # for which a process that a new agent finds can be starting
 SECRET = "a-password-of-the-operator"
 UPGRADE = "v2"
 
@@ -46,6 +47,12 @@ class FourValidators(ScenarioNet):
             self.binary_of(number).unlink()
             self.binary_of(number).symlink_to(binary or self.program)
             self.start_node(number, wait=False)
+
+
+def is_calm(status: Json) -> bool:
+    """A restart has no errand from its start step on, and the last block can still be signed."""
+    is_idle = status["errand"] == "none" and status["state"] in ("IDLE", "DONE")
+    return bool(is_idle and status.get("signing"))
 
 
 class Accidents:
@@ -124,9 +131,7 @@ class Accidents:
     def expect_signing(self) -> None:
         self.net.wait_signing()
         self.net.wait_blocks(PROVING_BLOCKS)
-        self.operator.wait_status(
-            lambda status: status["errand"] == "none" and status.get("signing"), "status is calm"
-        )
+        self.operator.wait_status(is_calm, "status is calm")
 
     def await_end_of_trial(self) -> None:
         """During a trial, the agent would undo the next accident by itself."""
@@ -146,6 +151,22 @@ class Accidents:
         assert SECRET not in printed + json.dumps(status)
         worst: Json = status["concerns"][0]
         return worst
+
+    def await_jail_with_restart(self) -> Json:
+        """Returns the jail of a frozen node, once its steps begin with the restart."""
+
+        def find_jail(status: Json) -> Json:
+            by_code = {one["code"]: one for one in status["concerns"]}
+            assert "node-starting" not in by_code, "a frozen node is called starting"
+            jail: Json = by_code.get("jailed", {})
+            return jail
+
+        status = self.operator.wait_status(
+            lambda status: find_jail(status).get("remedy") == "stagger reboot",
+            "the jail begins with a restart",
+        )
+        self.operator.type("stagger status", statuses=(0, 1, 2, 3))
+        return find_jail(status)
 
     def follows_chain(self) -> bool:
         """Returns whether the node is level with the others within some blocks."""
@@ -315,31 +336,25 @@ class Accidents:
         self.follow(self.await_advice(f"--to {UPGRADE} --file", "handler is missing"), FILE="none")
 
     def frozen_and_jailed(self) -> None:
+        """The freeze comes first, since the blocks that earlier accidents have cost are enough for
+        a jail under the strict rules. Soon after a restart, the agent answers the silence with a
+        start step, which must not make the node count as starting."""
         net = self.net
         strict = {
             "signed_blocks_window": str(JAIL_WINDOW),
             "min_signed_per_window": "0.5",
             "downtime_jail_duration": f"{JAIL_S}s",
         }
+        os.kill(self.find_node(), signal.SIGSTOP)
+        old_at = time.monotonic() + START_S
         net.pass_proposal(
             {"@type": "/cosmos.slashing.v1beta1.MsgUpdateParams", "params": SLASHING | strict}
         )
-        os.kill(self.find_node(), signal.SIGSTOP)
         wait_until(lambda: not net.is_in_set(), "the chain jails the validator")
+        self.await_jail_with_restart()
+        wait_until(lambda: time.monotonic() > old_at, "the process is too old to be starting")
         self.restart_agent()
-
-        def find_jail(status: Json) -> Json | None:
-            return next((one for one in status["concerns"] if one["code"] == "jailed"), None)
-
-        concern = find_jail(
-            self.operator.wait_status(
-                lambda status: (find_jail(status) or {}).get("remedy") == "stagger reboot",
-                "the jail begins with a restart",
-            )
-        )
-        assert concern
-        self.operator.type("stagger status", statuses=(0, 1, 2, 3))
-        self.follow(concern, KEY="operator", PRICE=net.price)
+        self.follow(self.await_jail_with_restart(), KEY="operator", PRICE=net.price)
 
 
 ACCIDENTS = (
