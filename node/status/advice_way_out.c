@@ -14,8 +14,9 @@
 /* --- the version --- */
 
 /* Returns the command that installs the version with which the node has last worked, or none. A
- * binary that was replaced in its folder comes back from the agent's copy. */
-static struct shell_line make_return_command(const struct agent *agent)
+ * binary that was replaced in its folder comes back from the agent's copy. With `awaits_data` that
+ * is only put in place, since its trial would fail on the present data, and bar their pause. */
+static struct shell_line make_return_command(const struct agent *agent, bool awaits_data)
 {
     const struct vitals_basis *worked = &agent->vitals.working.basis;
     struct cosmovisor tree;
@@ -29,9 +30,12 @@ static struct shell_line make_return_command(const struct agent *agent)
         !version_copy_find(&tree, worked->version, folder))
         return (struct shell_line){};
     text_fit(binary, sizeof binary, "%s/bin/%s", folder, tree.name);
-    return fingerprint_read_version(binary) == worked->installed
-               ? SHELL_LINE("stagger", "reboot", "--to", worked->version, "--file", binary)
-               : (struct shell_line){};
+    if (fingerprint_read_version(binary) != worked->installed)
+        return (struct shell_line){};
+    if (awaits_data)
+        return SHELL_LINE("stagger", "upgrade", "prepare", "--name", worked->version, "--file",
+                          binary);
+    return SHELL_LINE("stagger", "reboot", "--to", worked->version, "--file", binary);
 }
 
 /* Returns whether the agent has a different version on trial or is installing one, and so returns
@@ -43,11 +47,12 @@ static bool is_version_judged_by_trial(const struct agent *agent)
 
 /* `has_failed` is false for a version that might only be slow, or has failed for a different
  * cause. */
-static void advise_on_changed_version(const struct agent *agent, bool has_failed,
+static void advise_on_changed_version(const struct agent *agent, bool has_failed, bool awaits_data,
                                       struct problem *problem)
 {
     const bool has_changed = vitals_find_version_change(&agent->vitals) == VITALS_CHANGED;
-    const struct shell_line back = has_changed ? make_return_command(agent) : (struct shell_line){};
+    const struct shell_line back =
+        has_changed ? make_return_command(agent, awaits_data) : (struct shell_line){};
     const bool can_return = shell_has_command(&back);
     if (has_changed)
         problem_explain(problem, "its binary has changed since it last worked");
@@ -73,6 +78,8 @@ static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
 {
     const bool has_failed = vitals_is_crashing(&agent->vitals) || facts->cause != ERROR_UNKNOWN ||
                             vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE;
+    const bool awaits_data =
+        facts->cause == ERROR_WRONG_HASH && facts->chain != WAY_OUT_CHAIN_HALTED;
     const struct advice earlier = advise_earlier_version(agent);
     if (fit == WAY_OUT_NO || !agent->runtime)
         return;
@@ -81,7 +88,7 @@ static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
     else if (is_version_judged_by_trial(agent))
         problem_advise(problem, advice_withhold_if(true, advise_undo(agent)));
     else if (fit == WAY_OUT_YES || facts->version == VITALS_CHANGED)
-        advise_on_changed_version(agent, has_failed && fit == WAY_OUT_YES, problem);
+        advise_on_changed_version(agent, has_failed && fit == WAY_OUT_YES, awaits_data, problem);
     else
         problem_advise(problem,
                        advice_mention(versions_advise_build(agent),

@@ -272,9 +272,11 @@ class Accidents:
         self.replace_data()
 
     def different_build(self) -> None:
-        """It computes a different app hash, which stays with the data."""
+        """It computes a different app hash, which stays with the data. A restart before the new data
+        would fail, and keep the pause from beginning."""
         self.replace_binary(self.net.make_version("different", breaking=True))
-        self.follow(self.await_advice(r"--to genesis --file /", "Hash"))
+        typed = self.follow(self.await_advice(r"--name genesis --file /", "Hash"))
+        assert not any("reboot" in command for command in typed)
 
     def lost_wal(self) -> None:
         """The key prevotes while no one hears it, and a restore then replaces the WAL."""
