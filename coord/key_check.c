@@ -74,7 +74,10 @@ enum key_listen_verdict key_judge_listening(const struct key_check_facts *check,
 {
     const bool is_level = facts->peers_height > 0 ? facts->peers_height <= facts->height + 1
                                                   : facts->still_ms >= KEY_LISTEN_STILL_MS;
-    if (!is_level)
+    /* The chain has the block before the one that the key has signed, and `last_height` can be one
+     * too high. */
+    const bool lacks_own_blocks = check->is_state_known && facts->height + 2 < check->last_height;
+    if (!is_level || lacks_own_blocks)
         return KEY_LISTEN_OPEN;
     return check->is_state_known && facts->height <= check->last_height ? KEY_LISTEN_AWAITED
                                                                         : KEY_LISTEN_CAUGHT_UP;

@@ -51,6 +51,8 @@ void vitals_take_report(struct vitals *vitals, enum vitals_source source, uint64
     struct height_report *report = &vitals->course.reports[source];
     const bool is_fresh = vitals_is_report_fresh(vitals, source);
     report->count = count;
+    if (count == 0 && !is_fresh)
+        report->since_ms = vitals->now_ms; /* no height has been reached yet */
     if (count == 0)
         return;
     if (!is_fresh || height != report->height) {

@@ -64,7 +64,7 @@ static void incur_check(struct agent *agent)
         .exited_at = exited_at,
         .due = instant_after(exited_at, KEY_CHECK_AFTER_BLOCKS * pace_measure(agent).busy_ms),
         .due_height = last > 0 ? last + KEY_CHECK_AFTER_BLOCKS : 0,
-        .listens_first = key_must_listen_first(agent)};
+        .listens_first = key->check.debt.listens_first};
     key_save_record(agent);
 }
 
@@ -78,7 +78,7 @@ void guard_end_key_check(struct agent *agent)
 {
     struct key_check *check = &agent->guard.key.check;
     bool was_owed = guard_owes_key_check(agent);
-    check->debt = (struct key_check_debt){};
+    check->debt = (struct key_check_debt){.listens_first = check->debt.listens_first};
     forget_findings(check);
     if (was_owed)
         key_save_record(agent);
@@ -116,6 +116,7 @@ void guard_follow_maintenance(struct agent *agent)
 {
     bool is_silent = agent->node.step == STEP_NONE && !agent->vitals.run.answers;
     forget_findings(&agent->guard.key.check);
+    key_follow_power(agent);
     if (!guard_owes_key_check(agent) && (is_silent || !guard_is_node_seen_running(agent)) &&
         !is_brief_reboot(agent))
         incur_check(agent);
@@ -156,14 +157,10 @@ static void arm_check(struct agent *agent)
     }
 }
 
-static bool is_listening_due(const struct agent *agent)
-{
-    return agent->guard.key.check.debt.listens_first && key_is_check_due(agent);
-}
-
 void key_keep_check_setting(struct agent *agent)
 {
-    if (key_keep_listening_setting(agent, is_listening_due(agent) && !is_kept_down(agent), false))
+    if (key_keep_listening_setting(agent, key_is_listening_due(agent) && !is_kept_down(agent),
+                                   false))
         return;
     if (!guard_owes_key_check(agent) || is_kept_down(agent))
         remove_setting(agent);
@@ -343,7 +340,7 @@ static void say_no_spare_found(struct agent *agent)
 /* Lets a node that listens vote again, once it has shown enough or nothing is owed any more. */
 static void follow_listening_node(struct agent *agent)
 {
-    if (is_listening_due(agent)) {
+    if (key_is_listening_due(agent)) {
         gather_facts(agent);
         const enum key_listen_verdict verdict = key_judge_listening_node(agent);
         if (verdict == KEY_LISTEN_OPEN)
@@ -352,11 +349,13 @@ static void follow_listening_node(struct agent *agent)
             say_no_spare_found(agent);
             guard_end_key_check(agent);
         } else {
+            arm_check(agent); /* before the other setting goes */
             agent->guard.key.check.debt.listens_first = false;
             key_save_record(agent);
         }
     }
-    if (agent->node.step == STEP_NONE && !owner_is_restarting(&agent->owner))
+    key_keep_check_setting(agent);
+    if (key_can_restart_listener(agent))
         restart_now(agent);
 }
 
@@ -402,6 +401,7 @@ static bool is_exit_explained(const struct agent *agent)
 
 void key_poll_check(struct agent *agent)
 {
+    key_follow_power(agent);
     if (agent->instance.suspended)
         guard_end_key_check(agent);
     else if (agent_is_in_maintenance(agent))
@@ -421,7 +421,7 @@ void key_prepare_check(struct agent *agent)
     if (check->facts.has_joined || key_scan_shows_no_signer(key->scan))
         guard_end_key_check(agent);
     check->in_sync = (struct key_check_sync){};
-    if (key_keep_listening_setting(agent, is_listening_due(agent), true)) {
+    if (key_keep_listening_setting(agent, key_is_listening_due(agent), true)) {
         agent_say(agent, LEVEL_INFO, "the node catches up without voting, to look for a spare");
         return;
     }

@@ -2,6 +2,7 @@
  *
  *     key_start.c    what a start has to wait for
  *     key_check.c    the node's own look for a spare after a maintenance
+ *     key_listen.c   how a node with a third of the power catches up before that
  *     key_blind.c    whether that look is possible, and what replaces it
  *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
  *     key_reading.c  one look at the signing state and the node
@@ -12,6 +13,7 @@
 #define STAGGER_NODE_GUARD_KEY_INTERNAL_H
 
 #include "node/guard/guard.h"
+#include "node/guard/key_listen.h"
 
 /* --- key.c --- */
 
@@ -55,12 +57,16 @@ void key_follow_joining(struct agent *agent);
 
 /* --- key_listen.c --- */
 
-/* Returns whether the node would make its check without catching up, by its latest known power. */
-bool key_must_listen_first(const struct agent *agent);
-/* Returns whether a process of the node runs that can sign nothing. */
-bool key_is_node_listening(const struct agent *agent);
-/* Adds or removes the setting that makes it so. Returns whether that is wanted and in place. */
+/* Stores whether the node would make its check without catching up. An agent that starts while the
+ * node is down cannot see the validator's power. */
+void key_follow_power(struct agent *agent);
+/* Takes what key.json says of a process that listens. */
+void key_load_listening(struct agent *agent, bool might_listen);
+/* Adds or removes the setting with which the node listens. Returns whether that is wanted and in
+ * place. */
 bool key_keep_listening_setting(struct agent *agent, bool is_wanted, bool is_start);
+/* Returns whether a restart could begin now, and would let the node vote. */
+bool key_can_restart_listener(const struct agent *agent);
 /* Judges a node that listens. The facts of the check have to be current. */
 enum key_listen_verdict key_judge_listening_node(struct agent *agent);
 

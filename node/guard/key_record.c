@@ -2,7 +2,8 @@
  * the operator acts.
  *
  *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
- *      "check_due_ms":0,"check_due_height":0,"check_exit_ms":0,
+ *      "check_due_ms":0,"check_due_height":0,"check_exit_ms":0,"check_listens":false,
+ *      "might_listen":false,
  *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":""}}
  *
  * While it has evidence, the empty file `signs-elsewhere` lies next to it. Either of the two bars
@@ -53,6 +54,7 @@ void key_save_record(struct agent *agent)
     json_set(object, "check_due_height", json_number(key->check.debt.due_height));
     json_set(object, "check_exit_ms", json_integer(key->check.debt.exited_at.ms));
     json_set(object, "check_listens", json_boolean(key->check.debt.listens_first));
+    json_set(object, "might_listen", json_boolean(!key->listening.is_removed));
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
 }
 
@@ -75,6 +77,7 @@ void key_load_record(struct agent *agent)
                                 .listens_first = in_bool(kept, "check_listens")};
     if (key->check.debt.exited_at.ms == 0) /* release 0.8.0 has not stored it */
         key->check.debt.exited_at = key->check.debt.due;
+    key_load_listening(agent, in_bool(kept, "might_listen"));
     seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
     snprintf(seen->member, sizeof seen->member, "%s", in_text(evidence, "member"));

@@ -154,14 +154,24 @@ static const char *find_listening_state(const char *home, char path[PATH_MAX])
     return path;
 }
 
-/* CometBFT signs nothing below the height in its state, and writes that file only when it signs. */
+/* CometBFT signs nothing below the height in its state, and writes that file only when it signs.
+ * But its `unsafe-reset-all` sets that height to 0. */
 static bool write_listening_state(const char *home, const struct config_file *config,
                                   struct fault *fault)
 {
     static const char state[] =
         "{\"height\": \"9000000000000000000\", \"round\": 0, \"step\": 0}\n";
     char path[PATH_MAX];
-    return config_file_write_like(config, find_listening_state(home, path), state, fault);
+    char *present = node_config_read_text(find_listening_state(home, path));
+    const bool is_intact = present && strcmp(present, state) == 0;
+    free(present);
+    return is_intact || config_file_write_like(config, path, state, fault);
+}
+
+bool signer_check_is_of_sei(const char *home)
+{
+    char value[NODE_CONFIG_VALUE_MAX];
+    return node_options_find_value(home, "priv-validator.state-file", value);
 }
 
 bool signer_check_can_listen(const char *home, struct fault *cause)
@@ -198,11 +208,13 @@ bool signer_check_set_listening(const char *home, struct fault *fault)
 
 bool signer_check_remove_listening(const char *home, struct fault *fault)
 {
+    return restore_line(home, STATE_KEY, STATE_MARK, fault);
+}
+
+void signer_check_delete_listening_state(const char *home)
+{
     char path[PATH_MAX];
-    if (!restore_line(home, STATE_KEY, STATE_MARK, fault))
-        return false;
     (void)unlink(find_listening_state(home, path));
-    return true;
 }
 
 const char *signer_check_find_original_line(const char *line)

@@ -35,6 +35,11 @@ MUST_CHECK bool signer_check_can_listen(const char *home, struct fault *cause);
 MUST_CHECK bool signer_check_set_listening(const char *home, struct fault *fault);
 MUST_CHECK bool signer_check_remove_listening(const char *home, struct fault *fault);
 bool signer_check_is_listening(const char *home);
+/* Deletes that file. A process that has read the setting needs it until it has started. */
+void signer_check_delete_listening_state(const char *home);
+/* Returns whether config.toml names the signing state as Sei does. Such a node would ignore the
+ * setting, and needs none, since it catches up before its check at any power. */
+bool signer_check_is_of_sei(const char *home);
 
 /* Returns the operator's own line within one that these functions have written, and else `line`. */
 const char *signer_check_find_original_line(const char *line);

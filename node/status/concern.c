@@ -8,6 +8,7 @@
 #include "node/base/json_value.h"
 #include "node/status/concern_halt.h"
 #include "node/status/concern_keep.h"
+#include "node/status/concern_key.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/status/draw_wait.h"
@@ -68,6 +69,7 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);
     concerns_put_halt_first(agent, all);
+    concerns_explain_listening(agent, all);
     concerns_join_outage(agent, all);
     return all;
 }

@@ -1,10 +1,12 @@
 /* Reports that the node's key signs on a different host (coord/key.h), and what the operator can
  * do. */
+#include "node/status/concern_key.h"
+
 #include <inttypes.h>
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/status/concern.h"
+#include "node/guard/key_listen.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "proto/base/shown.h"
@@ -170,4 +172,44 @@ void concerns_check_signing_file(const struct agent *agent, struct concerns *all
         (key->is_in_doubt || key->history.is_file_unused))
         concern_add(agent, all, key->is_in_doubt ? MESSAGE_CRITICAL : MESSAGE_WARNING,
                     explain_unused_file(agent));
+}
+
+/* --- a node that listens --- */
+
+static bool is_caused_by_listening(const struct concern *concern)
+{
+    const bool is_of_absence =
+        concern->kind == MESSAGE_HALTED || (CONCERN_OUTAGE_KINDS & 1u << concern->kind);
+    return is_of_absence && concern->level >= MESSAGE_WARNING;
+}
+
+static void explain_listening(const struct agent *agent, struct problem *problem)
+{
+    const struct problem own = *problem;
+    problem->step_count = 0;
+    if (key_is_listening_due(agent)) {
+        problem_explain(problem, "the node does not vote until it is level with its peers, so that "
+                                 "it can look for a spare");
+        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "unpause", "--force"),
+                                               "check its peers; only if no spare runs, let it "
+                                               "vote without them"));
+    } else if (key_is_listening_stuck(agent)) {
+        problem_explain(problem, "the node cannot vote, since the agent cannot take its "
+                                 "priv_validator_state_file out of config.toml");
+        problem_advise(problem, advice_say("let the agent write that file and its folder again, or "
+                                           "restore your own line, which follows the comment"));
+    }
+    for (uint32_t i = 0; i < own.step_count; i++)
+        problem_advise(problem, own.steps[i]);
+}
+
+void concerns_explain_listening(const struct agent *agent, struct concerns *all)
+{
+    if (!key_is_node_listening(agent) || guard_signs_elsewhere(agent))
+        return;
+    for (struct concern *one = all->list; one < all->list + all->count; one++)
+        if (is_caused_by_listening(one)) {
+            explain_listening(agent, &one->problem);
+            return;
+        }
 }

@@ -256,7 +256,7 @@ class Process(Case):
         self.assertEqual(record["elsewhere"]["key"], self.net.address(0))
 
 
-class Reboot(Case):
+class RebootCase(Case):
     """A boot ends the maintenance, and no agent runs until then."""
 
     def power_off(self):
@@ -271,6 +271,8 @@ class Reboot(Case):
         self.world.booting.touch()
         self.world.boot()
 
+
+class Reboot(RebootCase):
     def test_a_host_that_comes_back_late_does_not_vote_next_to_a_spare(self):
         self.power_off()
         self.spare.start(next_to_node=True)
@@ -327,7 +329,7 @@ class QuietLog(Case):
         self.world.until(lambda: self.world.head(1) > head + 3, "the chain continues")
 
 
-class ThirdOfPower(Case):
+class HeavyCase(Case):
     """Its node would make the check without catching up, so it listens first."""
 
     validators = 3
@@ -360,6 +362,17 @@ class ThirdOfPower(Case):
         self.assertEqual(self.count_starts(), starts)
         self.assertFalse((self.home / LISTENING).exists())
 
+    def let_time_pass(self, seconds):
+        began = time.monotonic()
+        self.world.until(lambda: time.monotonic() - began > seconds, "the time passes")
+
+    def expect_further_listening(self, seconds):
+        starts = self.count_starts()
+        self.let_time_pass(seconds)
+        self.assertEqual((self.count_starts(), self.is_set_to_listen()), (starts, True))
+
+
+class ThirdOfPower(HeavyCase):
     def test_the_node_signs_nothing_next_to_a_spare_without_its_agent(self):
         self.hand_over_to_spare()
         signed = read_signed_height(self.home)
@@ -385,9 +398,14 @@ class ThirdOfPower(Case):
 
     def test_no_time_without_peers_ends_the_listening(self):
         self.start_listening_without_peers()
-        starts, began = self.count_starts(), time.monotonic()
-        self.world.until(lambda: time.monotonic() - began > 45, "the node stays alone")
-        self.assertEqual((self.count_starts(), self.is_set_to_listen()), (starts, True))
+        self.expect_further_listening(45)
+
+    def test_status_names_the_listening_and_its_way_out(self):
+        self.start_listening_without_peers()
+        self.await_alarm("`stagger unpause --force`")
+        self.start_again(lambda: self.unpause("--force"))
+        self.let_time_pass(30)
+        self.assertNotIn("unpause --force", self.agent.command("status")[1])
 
     def test_a_new_agent_restarts_a_node_that_listens(self):
         self.start_listening_without_peers()
@@ -411,6 +429,113 @@ class ThirdOfPower(Case):
         self.world.until(self.is_set_to_listen, "the look is due")
         self.connect()
         self.expect_return(self.count_starts())
+
+    def test_settings_that_were_overwritten_do_not_hide_a_node_that_listens(self):
+        self.start_listening_without_peers()
+        starts = self.count_starts()
+        self.config.write_text(self.original)
+        self.world.until(self.is_set_to_listen, "the setting is back")
+        self.agent.kill()
+        self.config.write_text(self.original)
+        (self.home / LISTENING).unlink()
+        self.agent.start()
+        self.connect()
+        self.expect_return(starts + 1)
+
+    def test_a_state_that_was_reset_or_deleted_returns(self):
+        self.start_listening_without_peers()
+        path = self.home / LISTENING
+        state = path.read_text()
+        for damage in (lambda: path.write_text('{"height": "0"}'), path.unlink):
+            damage()
+            self.world.until(lambda: path.exists() and path.read_text() == state, "it is back")
+
+    def test_a_setting_that_cannot_be_removed_leads_to_no_restart(self):
+        self.start_listening_without_peers()
+        starts, obstacle = self.count_starts(), self.home / "config/config.toml.stagger-draft"
+        obstacle.mkdir()
+        self.connect()
+        self.expect_further_listening(30)
+        self.await_alarm("priv_validator_state_file")
+        obstacle.rmdir()
+        self.expect_return(starts + 1)
+
+    def test_a_node_of_sei_makes_its_check_at_once(self):
+        self.config.write_text(f'{self.original}\n[priv-validator]\nstate-file = "{STATE}"\n')
+        self.pause()
+        self.world.until(self.is_check_due, "the clock counts ten blocks")
+        self.cut_off()
+        self.start_again(self.unpause)
+        self.assertEqual((self.is_set_to_listen(), self.list_checks()), (False, [True]))
+
+
+class RebootOfListener(HeavyCase, RebootCase):
+    def test_an_agent_that_has_seen_no_block_knows_the_power(self):
+        self.power_off()
+        self.cut_off()
+        self.start_again(lambda: self.power_on(LATE_S))
+        self.assertTrue(self.is_set_to_listen())
+
+
+class PeersOfListener(HeavyCase):
+    """A proxy decides on which heights the node's peers are said to vote."""
+
+    def choose_settings(self):
+        self.heights = None
+        proxy = self.enterContext(Proxy(self.net.urls[0], {"dump_consensus_state": self.dump}))
+        return super().choose_settings() | {"chain.node": proxy.here}
+
+    def dump(self, _, answer):
+        if self.heights is None:
+            return answer
+        if not self.heights:
+            raise RpcError("", -32601, "Method not found")
+        states = ({"round_state": {"height": str(height)}} for height in self.heights)
+        return answer | {"peers": [{"peer_state": state} for state in states]}
+
+    def start_next_to_spare(self, heights_above_own):
+        self.hand_over_to_spare()
+        own = read_signed_height(self.home) - 1
+        self.heights = [0 if above is None else own + above for above in heights_above_own]
+        self.write_peers(str(own), self.read_node_id(1))
+        self.start_again(self.unpause)
+
+    def expect_bar(self):
+        signed = read_signed_height(self.home)
+        self.connect()
+        self.await_alarm()
+        self.assertEqual(read_signed_height(self.home), signed)
+
+    def test_peers_that_still_sync_do_not_end_the_listening(self):
+        self.start_next_to_spare([None, None])
+        self.expect_further_listening(45)
+        self.expect_bar()
+
+    def test_a_stuck_peer_does_not_hide_one_that_is_ahead(self):
+        self.start_next_to_spare([1, 50])
+        self.expect_further_listening(3)
+        self.expect_bar()
+
+    def test_peers_that_catch_up_themselves_do_not_end_the_listening(self):
+        self.start_next_to_spare([-3])
+        for _ in range(2):
+            self.expect_further_listening(20)
+            self.heights = [self.heights[0] + 1]
+
+    def test_an_old_block_does_not_end_the_listening(self):
+        self.start_next_to_spare([])
+        self.expect_further_listening(22)
+        signed = read_signed_height(self.home)
+        self.write_peers(str(signed), self.read_node_id(1))
+        self.world.until(lambda: self.net.height(0) == signed, "the node takes a block")
+        self.expect_further_listening(10)
+
+    def test_a_node_that_hides_its_peers_heights_returns(self):
+        self.heights = []
+        self.start_listening_without_peers()
+        starts = self.count_starts()
+        self.connect()
+        self.expect_return(starts + 1)
 
 
 class FailingStatus(Case):
@@ -625,6 +750,33 @@ class Commands(Case):
         subprocess.run([self.net.home / "start"], check=True)
 
 
+class ListenerOfCommands(HeavyCase, Commands):
+    def test_a_stop_that_fails_is_repeated_without_haste(self):
+        self.start_listening_without_peers()
+        stop, stops = self.net.home / "stop", self.net.home / "stops"
+        working, starts = stop.read_text(), self.count_starts()
+        stop.write_text(f"#!/bin/sh\necho >>{stops}\nexit 1\n")
+        self.connect()
+        self.let_time_pass(40)
+        self.assertIn(len(stops.read_text()), (1, 2))
+        stop.write_text(working)
+        self.expect_return(starts + 1)
+
+    def test_a_new_agent_restarts_a_node_that_listens_and_is_frozen(self):
+        self.start_listening_without_peers()
+        pid = self.find_node()
+        self.agent.kill()
+        record = self.agent.dir / "key.json"  # as after the verdict, and before the restart
+        record.write_text(json.dumps(json.loads(record.read_text()) | {"check_due_ms": 0}))
+        os.kill(pid, signal.SIGSTOP)
+        self.agent.start()
+        self.let_time_pass(3)
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGCONT)
+        self.connect()
+        self.await_signing()
+
+
 class CommandsWithoutLog(Commands):
     def test_the_node_does_not_vote_next_to_a_spare(self):
         self.expect_bar_next_to_spare()
@@ -650,7 +802,7 @@ class CommandsWithoutLog(Commands):
         self.expect_return_to_waiting_chain()
 
 
-class HiddenState(Commands):
+class HiddenStateCase(Commands):
     """The agent's view of the home has the node's settings, and none of its data."""
 
     def choose_settings(self):
@@ -659,6 +811,24 @@ class HiddenState(Commands):
         (view / "config").symlink_to(self.home / "config")
         return super().choose_settings() | {"process.home": view, "process.log": self.output}
 
+
+class ListenerWithHiddenState(HeavyCase, HiddenStateCase):
+    def test_a_further_maintenance_before_its_check_lets_it_listen_again(self):
+        self.start_listening_without_peers()
+        start = self.net.home / "start"
+        working = start.read_text()
+        start.write_text("#!/bin/sh\nexit 1\n")
+        self.connect()
+        self.world.until(lambda: not self.find_node(), "the node has caught up")
+        self.assertIn(SETTING, self.config.read_text())
+        self.pause()
+        start.write_text(working)
+        self.cut_off()
+        self.start_again(self.unpause)
+        self.assertTrue(self.is_set_to_listen())
+
+
+class HiddenState(HiddenStateCase):
     def test_the_node_does_not_vote_next_to_a_spare(self):
         self.expect_bar_next_to_spare(self.restart_node)
 

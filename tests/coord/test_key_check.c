@@ -123,6 +123,9 @@ static void a_node_listens_until_it_is_level_with_its_peers(void **state)
     } cases[] = {
         {true, {100, 101, 0}, KEY_LISTEN_AWAITED},
         {true, {99, 100, 0}, KEY_LISTEN_AWAITED},
+        {true, {98, 99, 0}, KEY_LISTEN_AWAITED},
+        {true, {97, 98, 0}, KEY_LISTEN_OPEN},
+        {true, {0, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN},
         {true, {100, 102, 0}, KEY_LISTEN_OPEN},
         {true, {100, 102, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN},
         {true, {100, 0, KEY_LISTEN_STILL_MS - 1}, KEY_LISTEN_OPEN},

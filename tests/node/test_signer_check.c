@@ -186,7 +186,9 @@ static void a_node_that_listens_keeps_its_own_state_for_the_agent(void **state)
         assert_string_equal(path + strlen(home), configs[i][1]);
         assert_true(signer_check_remove_listening(home, NULL));
         assert_false(signer_check_is_listening(home));
+        signer_check_delete_listening_state(home);
         assert_int_equal(access(blocker, F_OK), -1);
+        assert_false(signer_check_is_of_sei(home));
         expect_config(configs[i][0]);
     }
 }
