@@ -158,7 +158,7 @@ static void page_shows_queue_of_latest_boundary(void **state)
     assert_int_equal(desk_number(page, "open", "next") - desk_number(page, "open", "boundary"), 4);
     assert_int_equal(desk_number(page, "open", "power"), 10);
     assert_int_equal(desk_number(page, "open", "cap"), 1);
-    assert_int_equal(desk_number(page, "open", "away"), 0);
+    assert_null(desk_at(page, "open", "away")); /* the latest block tells what is down now */
     assert_int_equal(json_array_size(permits), 1);
     assert_int_equal(json_array_size(next), 9);
     assert_int_equal(desk_number(page, "line", "waiting"), 9);
