@@ -64,8 +64,12 @@ bool restart_awaits_released_node(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
     const struct agent_alarm *alarm = &agent->alarm;
-    bool has_signed = agent->vitals.signatures.evidence.height > key->released_height + 2 &&
-                      agent->vitals.signatures.evidence.made_ms > key->released_ms;
+    const struct dated_block *evidence = &agent->vitals.signatures.evidence;
+    /* A node with a third of the power takes the spare's blocks as if they were new. */
+    bool is_dated_later =
+        instant_since(agent_now(), evidence->time) < zclock_mono() - key->released_ms;
+    bool has_signed = evidence->height > key->released_height + 2 &&
+                      evidence->made_ms > key->released_ms && is_dated_later;
     if (key->released_ms == 0 || (has_signed && !agent->vitals.run.answer.is_catching_up))
         return false;
     return !agent->vitals.run.answers || agent->vitals.run.answer.is_catching_up ||

@@ -390,6 +390,12 @@ class ThirdOfPower(HeavyCase):
         self.assert_stays_down(self.count_starts())
         self.assertEqual(read_signed_height(self.home), signed)
 
+    def test_the_spares_signatures_do_not_end_the_return(self):
+        self.hand_over_to_spare()
+        status, said = self.agent.command("unpause", "--wait", "--timeout", "60s")
+        self.assertNotEqual(status, 0, said)
+        self.await_alarm("`stagger unpause --force`")
+
     def test_a_chain_that_waits_gets_it_back_with_one_restart(self):
         self.start_listening_without_peers()
         starts = self.count_starts()
