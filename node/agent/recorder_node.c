@@ -155,6 +155,14 @@ void recorder_take_exit(struct agent *agent, const char *text)
     recorder_save(agent);
 }
 
+/* Returns whether a node that does not answer is known to work all the same. */
+static bool is_only_rpc_silent(const struct vitals *vitals)
+{
+    return vitals->outage.since_ms == 0 && vitals->unanswered_ms != 0 &&
+           vitals->signatures.evidence.made_ms > vitals->unanswered_ms &&
+           vitals->facts.role == VITALS_VALIDATOR && !vitals_has_run_ended(vitals);
+}
+
 void recorder_follow_node(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
@@ -164,7 +172,7 @@ void recorder_follow_node(struct agent *agent)
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
     const struct vitals *vitals = &agent->vitals;
     /* Until a rollback starts the node, it is the failed version that still answers. */
-    bool is_up = vitals->run.answers &&
+    bool is_up = (vitals->run.answers || is_only_rpc_silent(vitals)) &&
                  (agent->node.step != STEP_RESTORE || runtime_is_starting(agent->runtime));
     if (node->answered_ms == 0 && now_ms - node->opened_ms > FIRST_ANSWER_MS)
         node->unwatched_ms = 0;
@@ -180,7 +188,8 @@ void recorder_follow_node(struct agent *agent)
         return;
     if (agent->node.step == STEP_STOP || agent_is_in_maintenance(agent))
         recorder_note_node_down(agent, "work", "");
-    else if (measure_silence_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_BROKEN_LIMIT))
+    else if (!is_only_rpc_silent(vitals) &&
+             measure_silence_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_BROKEN_LIMIT))
         recorder_note_node_down(agent, "no-answer", "");
 }
 

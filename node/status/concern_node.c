@@ -486,8 +486,14 @@ static void report_silent_rpc(const struct agent *agent, struct concerns *all)
     struct problem problem = problem_make(PROBLEM_RPC_SILENT);
     problem_quote(&problem, QUOTE_SOURCE, agent->vitals.run.why_silent);
     problem_advise(&problem, advice_say("check chain.node, and the node's RPC"));
-    if (vitals_find_settings_change(&agent->vitals) == VITALS_CHANGED)
+    const enum vitals_change change = vitals_find_settings_change(&agent->vitals);
+    const struct shell_line restart = SHELL_LINE("stagger", "reboot", "--now");
+    if (change == VITALS_CHANGED)
         basis_advise_on_settings(agent, true, &problem);
+    if ((change == VITALS_CHANGED || change == VITALS_CHANGE_UNDONE) &&
+        advice_is_safe(agent, &restart))
+        problem_advise(&problem, advice_mention(restart, "with those settings back, restart it "
+                                                         "while the chain can spare it"));
     problem_warn(&problem, "the agent starts no turns until it answers");
     concern_add(agent, all, MESSAGE_WARNING, problem);
 }

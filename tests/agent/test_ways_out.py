@@ -195,6 +195,23 @@ class SettingsWithSilentRpc(Host):
         self.door = SwitchableProxy(self.net.urls[0])
         return {"chain.node": self.door.url}
 
+    def read_history(self) -> dict[str, Any]:
+        return json.loads(self.world.run(0, "stagger history --json").stdout)
+
+    def test_a_node_that_signs_has_no_downtime_and_one_that_is_frozen_has(self) -> None:
+        before = self.read_history()
+        self.door.leads_to("")
+        self.await_concern("chain.node", "rpc-silent")
+        history = self.read_history()
+        self.assertEqual(history["rows"], before["rows"])
+        self.assertEqual(history["totals"]["down_ms"], before["totals"]["down_ms"])
+        os.kill(self.net.pid(0), signal.SIGSTOP)
+        self.addCleanup(os.kill, self.net.pid(0), signal.SIGCONT)
+        self.world.until(
+            lambda: self.read_history()["totals"]["down_ms"] > before["totals"]["down_ms"],
+            "the freeze counts",
+        )
+
     def test_an_edit_is_named_only_once_the_silent_node_has_loaded_it(self) -> None:
         """A new agent can answer the silence with a start step, which finds the node running."""
         self.edit(self.app, "default", "nothing")
@@ -203,6 +220,7 @@ class SettingsWithSilentRpc(Host):
         self.crash()
         concern = self.await_concern("app.toml", "rpc-silent")
         self.assertNotIn("remedy", concern)
+        self.assertEqual(list_commands(concern)[-1], "stagger reboot --now")
         self.edit(self.app, "halt-height = 0", "halt-height = 9000000")
         merged = self.kept / "put-back/app.toml"
         self.world.until(lambda: "9000000" in merged.read_text(), "the merged file follows")
