@@ -152,6 +152,11 @@ static enum placing_answer await_answer(void)
     return answer == GO ? PLACING_YES : PLACING_NO;
 }
 
+bool patch_is_child(void)
+{
+    return to_parent >= 0;
+}
+
 /* From here the child outlives the command and Ctrl-C, so that it leaves no draft. */
 enum placing_answer patch_await_placing(void)
 {

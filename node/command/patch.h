@@ -47,6 +47,9 @@ int patch_place(void);
  * status, or COMMAND_DONE if it has ended before, or has reported that the file is settled. */
 int patch_settle(bool keeps);
 
+/* Returns whether this process is the child of patch_stage(). */
+bool patch_is_child(void);
+
 /* Both return whether the command wants the work to continue, and no answer if it has died. They
  * say yes at once if this process is no such child. */
 enum placing_answer patch_await_placing(void);

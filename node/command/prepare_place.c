@@ -159,8 +159,9 @@ static enum placing_answer rename_draft(struct placing *placing)
         return fail_step(placing, COMMAND_FAILED);
     if (placing->draft->way == FETCH_NOT_PLACED)
         return fail_step(placing, report_kept_binary(placing->call));
-    if (placing->draft->replaces_current &&
-        !((const struct prepare_wishes *)placing->call->wishes)->is_rescue)
+    const struct prepare_wishes *wishes = placing->call->wishes;
+    const bool is_for_reboot = patch_is_child() && wishes->height == 0;
+    if (placing->draft->replaces_current && !is_for_reboot && !wishes->is_rescue)
         puts("warning: this has replaced the binary of the current version. A node that has "
              "failed gets it at its next start. For a node that works, run `stagger reboot`: that "
              "installs it in a turn, with a trial, and a crash would start it without one");
