@@ -243,8 +243,12 @@ def test_a_validator_with_a_third_of_the_power_is_kept_from_its_spare(image, kin
         host.start_spare()
         host.shell(CUT_OFF)
         state, config = host.read(STATE), host.read(CONFIG)
+        host.shell(f"cp -p {CONFIG} /root/config.toml")
         host.await_next_start("stagger unpause")
         host.await_next_start(f"kill -9 {host.find_node()}")
+        host.shell(f"cp -p /root/config.toml {CONFIG}")  # as a deployment does
+        host.await_blocks(4 * AFTER_BLOCKS)
+        host.await_next_start("stagger reboot --now")
         with host.freeze_agent():  # so that no kill can come before a vote
             head = host.read_height()
             host.connect_node()
