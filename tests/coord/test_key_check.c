@@ -117,21 +117,21 @@ static enum key_listen_verdict judge_listening(bool is_state_known, struct key_l
 static void a_node_listens_until_it_is_level_with_its_peers(void **state)
 {
     static const struct {
-        bool is_state_known;
         struct key_listen_facts facts;
         enum key_listen_verdict verdict;
+        bool is_state_known;
     } cases[] = {
-        {true, {100, 101, 0}, KEY_LISTEN_AWAITED},
-        {true, {99, 100, 0}, KEY_LISTEN_AWAITED},
-        {true, {98, 99, 0}, KEY_LISTEN_AWAITED},
-        {true, {97, 98, 0}, KEY_LISTEN_OPEN},
-        {true, {0, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN},
-        {true, {100, 102, 0}, KEY_LISTEN_OPEN},
-        {true, {100, 102, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN},
-        {true, {100, 0, KEY_LISTEN_STILL_MS - 1}, KEY_LISTEN_OPEN},
-        {true, {100, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_AWAITED},
-        {true, {101, 102, 0}, KEY_LISTEN_CAUGHT_UP},
-        {false, {100, 101, 0}, KEY_LISTEN_CAUGHT_UP},
+        {{100, 101, 0}, KEY_LISTEN_AWAITED, true},
+        {{99, 100, 0}, KEY_LISTEN_AWAITED, true},
+        {{98, 99, 0}, KEY_LISTEN_AWAITED, true},
+        {{97, 98, 0}, KEY_LISTEN_OPEN, true},
+        {{0, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN, true},
+        {{100, 102, 0}, KEY_LISTEN_OPEN, true},
+        {{100, 102, KEY_LISTEN_STILL_MS}, KEY_LISTEN_OPEN, true},
+        {{100, 0, KEY_LISTEN_STILL_MS - 1}, KEY_LISTEN_OPEN, true},
+        {{100, 0, KEY_LISTEN_STILL_MS}, KEY_LISTEN_AWAITED, true},
+        {{101, 102, 0}, KEY_LISTEN_CAUGHT_UP, true},
+        {{100, 101, 0}, KEY_LISTEN_CAUGHT_UP, false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
