@@ -322,7 +322,11 @@ class Recovering(Case):
         self.binary.write_text(self.binary.read_text().replace("\nexec ", f"\n{fails}\nexec ", 1))
         spoiled.touch()
         self.type("hold")
-        self.prepare(self.world.head() + 15)
+        height = self.world.head() + 15
+        self.prepare(height)
+        self.agent.stop()  # or it would arm the node despite the hold
+        self.world.until(lambda: self.world.head() > height + 2, "the height has passed")
+        self.agent.start()
         self.wait_state("missed")
         self.type("unhold")
         self.obey("reboot --to v2")
@@ -568,5 +572,5 @@ class Refusing(Case):
         self.prepare(FAR)
         self.assertFalse(self.wait_state("blocked")["armed"])
         self.world.wait_for(
-            "arming-blocked", says="reports 0: remove the flag or variable", limit_s=PATIENCE_S
+            "arming-blocked", says="reports 0; remove the flag or variable", limit_s=PATIENCE_S
         )
