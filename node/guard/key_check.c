@@ -20,6 +20,7 @@
 /* A node says that it has caught up before it replays its WAL and makes its check. So without a
  * further block, that has to last. */
 #define IN_SYNC_MS 30000
+#define CHECK_TAKES_MS 3000 /* on any but a slow host */
 /* A node votes on the block above its latest one, and the agent can have missed one more. */
 #define UNSEEN_BLOCKS 2
 
@@ -302,11 +303,14 @@ static void restart_now(struct agent *agent)
         agent->callbacks.ask(agent, CAUSE_RESTART, WANT_STOP);
 }
 
-/* Returns whether only a further start can show whose the hit is, or that there is one. */
-static bool needs_further_start(const struct key_check *check)
+/* Returns whether only a further start can show whose the hit is, or that there is one. A node that
+ * was in sync for seconds before it went has more likely been stopped by its operator. */
+static bool needs_further_start(const struct key_check *check, const struct vitals_run *run)
 {
+    const bool was_in_sync = check->in_sync.run == run->number &&
+                             run->answered_ms - check->in_sync.at_ms >= CHECK_TAKES_MS;
     return check->facts.has_hit ||
-           (!check->has_other_failure && check->exits <= KEY_CHECK_EXITS_MAX);
+           (!check->has_other_failure && !was_in_sync && check->exits <= KEY_CHECK_EXITS_MAX);
 }
 
 /* Notes how far the node had signed at its own hit, where no signing state leaves such notes. A
@@ -367,7 +371,7 @@ static void judge_check(struct agent *agent)
     gather_facts(agent);
     switch (key_judge_check(&check->facts)) {
     case KEY_CHECK_OPEN:
-        if (has_exited && needs_further_start(check) &&
+        if (has_exited && needs_further_start(check, &agent->vitals.run) &&
             runtime_health(agent->runtime) == RUNTIME_DOWN)
             restart_now(agent);
         break;
