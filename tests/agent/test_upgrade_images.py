@@ -222,6 +222,8 @@ class Images(unittest.TestCase):
         self.type("reboot", "--to", "own", "--dry-run")
         for change in ({"Args": ["wait", "--home", "/node"]}, {"Args": ["wait"], "Mounts": []}):
             container |= change
+            self.agent.stop()  # no Engine changes these in a container, so no event tells of it
+            self.agent.start().runs()
             for options in ((), ("--to", "own"), ("--to", "own", "--now")):
                 status, said = self.agent.command("reboot", "--json", *options)
                 self.assertEqual((status, '"cannot-start"' in said), (2, True), said)

@@ -8,6 +8,7 @@ The rows share one devnet and one agent, which is why each ends with everything 
 of `check` needs a row: test_check.py fails without one.
 """
 
+import hashlib
 import json
 import os
 import re
@@ -18,6 +19,7 @@ from typing import NamedTuple
 
 import pytest
 
+from tests.cli.test_upgrade_fetch import Server
 from tests.runbook.world import World
 from tests.support.agent_case import Proxy
 from tests.support.net import poll
@@ -83,7 +85,10 @@ class Host:
         world.bring(0, "v1.6")
         world.ready(0)
         assert world.run(0, "stagger notify --test").returncode == 0
-        info = json.dumps({"binaries": {"any": f"{self.rpc.here}/node?checksum=sha256:{'a' * 64}"}})
+        binary = world.program_of(0, "v1.6").read_bytes()
+        source = world.stack.enter_context(Server({"/node": binary})).url
+        checksum = hashlib.sha256(binary).hexdigest()
+        info = json.dumps({"binaries": {"any": f"{source}/node?checksum=sha256:{checksum}"}})
         world.tx([1], "propose-upgrade", "--name", "v1.6", "--height", "100000", "--info", info)
         world.tx([2], "approve-upgrade", "--name", "v1.6")
         self.await_readiness(is_ready=True)
@@ -302,6 +307,9 @@ def test_a_line_fails_and_its_remedy_helps(host, one):
         if one.topic != "backup":  # the agent measures that room only every five minutes
             host.await_readiness(one.breaks not in CANNOT_START and one.topic != "upgrade")
     command = re.search("`(.*?)`", text)[1]
+    if one.breaks is upgrade_lacks_its_binary:  # the download is a script, which no sandbox can try
+        assert not host.world.type(command)[1], host.world.explain()
+        command = re.search("`(.*?)`", host.await_line(one.topic, one.result, "--file"))[1]
     if isinstance(work, Path):
         command = command.replace("FILE", str(work))
     elif work:

@@ -366,9 +366,9 @@ ACCIDENTS = (
     "new_words_after_nothing",
     "torn_data",
     "lost_wal",
+    "different_build",  # before the upgrade, whose handler it lacks
     "too_new_binary",
     "too_old_binary",
-    "different_build",
     "new_words_after_version",
     "wrong_value_in_app",
     "frozen_and_jailed",
