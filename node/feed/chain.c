@@ -401,10 +401,14 @@ static bool go_without(struct feed *feed)
     return true;
 }
 
-/* The word of another than one's own node is not enough. */
-static void refuse_leader(struct feed *feed)
+/* Ends a round whose leader, which is not one's own node, has no commit for the head that it shows.
+ * This does not wait for the blocks below, which take for ever if that head is invented. */
+void feed_refuse_unsealed_leader(struct feed *feed)
 {
     struct fault line;
+    bool is_reading = feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
+    if (!is_reading || feed->seal.state != SEAL_REFUSED || feed->leader == feed->own)
+        return;
     fault_set(&line, "commit of block %llu, which only %s shows: not available (%s)",
               (unsigned long long)feed->top.n, feed_url(feed, feed->leader), feed->seal.why);
     if (feed->seal.is_denied)
@@ -419,8 +423,6 @@ bool feed_judge_seal(struct feed *feed)
         return judge_commit(feed);
     if (feed->seal.state == SEAL_REFUSED && feed->leader == feed->own)
         return go_without(feed);
-    if (feed->seal.state == SEAL_REFUSED)
-        refuse_leader(feed);
     return false;
 }
 

@@ -411,6 +411,18 @@ static void go_on(struct feed *feed)
         judge_gap(feed, feed->next);
 }
 
+/* Gives up a round that waits for another's proof of its head, once one's own node can lead again.
+ * A provider is given time for that proof, and the own node's blocks would wait with it. */
+static void return_lead_to_own(struct feed *feed)
+{
+    bool is_reading = feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
+    if (is_reading && feed->live && feed->leader != feed->own && feed->seal.state == SEAL_ASKED &&
+        choose(feed, feed->base.slot.height, true) == feed->own) {
+        feed->phase = FEED_BACK;
+        feed->back_all = true;
+    }
+}
+
 /* Ends a look at an endpoint with its status, or with the sentence `wrong` if there is none to use. */
 static void end_look(struct feed *feed, uint32_t endpoint, const struct reply_status *status,
                      enum rpc_failure failure, const char *wrong)
@@ -433,6 +445,7 @@ static void end_look(struct feed *feed, uint32_t endpoint, const struct reply_st
         end_as_older(feed);
     if (feed->phase == FEED_SURVEY)
         surveyed(feed);
+    return_lead_to_own(feed);
     go_on(feed);
 }
 

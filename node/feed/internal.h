@@ -458,6 +458,7 @@ void feed_forget_proof(struct feed *feed);
 void feed_advance(struct feed *feed);
 void feed_take_commit(struct feed *feed, const struct call *call, struct reply_commit *commit);
 void feed_without_commit(struct feed *feed, const char *why);
+void feed_refuse_unsealed_leader(struct feed *feed);
 bool feed_judge_seal(struct feed *feed); /* true: the top stands. It may also be unknown yet */
 
 /* --- range.c --- */

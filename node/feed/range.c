@@ -273,6 +273,7 @@ static void go_back(struct feed *feed)
 uint64_t feed_range_go_on(struct feed *feed)
 {
     uint64_t before = feed->base.slot.height, taken = 0;
+    feed_refuse_unsealed_leader(feed);
     if (feed->phase == FEED_RANGE)
         feed_advance(feed);
     bool read = feed->phase == FEED_SEAL || (feed->phase == FEED_RANGE && feed->next > feed->top.n);

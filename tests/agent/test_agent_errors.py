@@ -473,6 +473,21 @@ class Warnings(Case):
                 self.pauses(agent)
                 agent.stop()
 
+    def test_invented_head_holds_up_no_block(self):
+        """Once the chain's pace is known, a backlog is read slowly, and this one never ends."""
+        def far_ahead(_params, answer):
+            answer["sync_info"]["latest_block_height"] = str(int(answer["sync_info"]["latest_block_height"]) + 1000)
+            return answer
+        self.net.wait_height(100)
+        for _start in range(3):
+            with Proxy(self.net.urls[1], {"status": far_ahead}) as other:
+                agent = self.agent(settings={"chain.others": other.here})
+                agent.start().runs()
+                for _look in range(6):
+                    self.net.wait_height(self.net.height(0) + 10)
+                    self.assertLess(self.net.height(0) - agent.status()["head"], 20)
+                agent.stop()
+
     def test_own_node_lies(self):
         def other_block(_params, answer):
             answer["block"]["header"]["app_hash"] = "00" * 32
