@@ -256,7 +256,7 @@ class Accidents:
         with binary.open("a") as file:
             file.write("\nthe moon is out of phase")
         self.replace_binary(binary)
-        concern = self.await_advice(r"--to genesis --file /", "invalid character")
+        concern = self.await_advice(r"--to (genesis|v2) --file /", "invalid character")
         self.follow(concern)
 
     def new_words_after_nothing(self) -> None:
