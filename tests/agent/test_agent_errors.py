@@ -447,6 +447,8 @@ class Warnings(Case):
             agent = self.agent(settings={"chain.node": node.here, "chain.others": None})
             agent.start().says("reading blocks")
             began = time.monotonic()
+            # How many blocks it reads depends on how long the earlier tests have let the chain run.
+            poll(lambda: agent.status()["stage"] != "reading", "it has read the blocks", 600)
             agent.runs()
             self.assertGreater(time.monotonic() - began, 15)
             self.assertNotIn("no blocks can be read", agent.log())
