@@ -153,7 +153,8 @@ class Accidents:
         return worst
 
     def await_jail_with_restart(self) -> Json:
-        """Returns the jail of a frozen node, once its steps begin with the restart."""
+        """Returns the jail of a frozen node, once its steps lead from a restart to the unjail. An
+        agent that has just started knows that command only when it has asked the chain."""
 
         def find_jail(status: Json) -> Json:
             by_code = {one["code"]: one for one in status["concerns"]}
@@ -161,10 +162,13 @@ class Accidents:
             jail: Json = by_code.get("jailed", {})
             return jail
 
-        status = self.operator.wait_status(
-            lambda status: find_jail(status).get("remedy") == "stagger reboot",
-            "the jail begins with a restart",
-        )
+        def has_all_steps(status: Json) -> bool:
+            jail = find_jail(status)
+            commands = [step.get("command", "") for step in jail.get("steps", [])]
+            has_unjail = any("unjail" in command for command in commands)
+            return has_unjail and jail.get("remedy") == "stagger reboot"
+
+        status = self.operator.wait_status(has_all_steps, "the jail begins with a restart")
         self.operator.type("stagger status", statuses=(0, 1, 2, 3))
         return find_jail(status)
 
