@@ -245,8 +245,7 @@ void feed_hedge(struct feed *feed)
 {
     int64_t now = zclock_mono();
     struct call *call;
-    while ((feed->phase == FEED_RANGE || feed->phase == FEED_SEAL) &&
-           (call = find_overdue_call(feed, now))) {
+    while (feed_is_reading(feed) && (call = find_overdue_call(feed, now))) {
         feed_call_cancel(feed, call);
         if (!retry_on_other_endpoint(feed, call))
             fail_call(feed, call, "no answer");

@@ -406,8 +406,7 @@ static bool go_without(struct feed *feed)
 void feed_refuse_unsealed_leader(struct feed *feed)
 {
     struct fault line;
-    bool is_reading = feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
-    if (!is_reading || feed->seal.state != SEAL_REFUSED || feed->leader == feed->own)
+    if (!feed_is_reading(feed) || feed->seal.state != SEAL_REFUSED || feed->leader == feed->own)
         return;
     fault_set(&line, "commit of block %llu, which only %s shows: not available (%s)",
               (unsigned long long)feed->top.n, feed_url(feed, feed->leader), feed->seal.why);

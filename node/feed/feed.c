@@ -303,8 +303,7 @@ struct height feed_head(const struct feed *feed)
 {
     const struct endpoint *own = &feed->endpoints[feed->own];
     uint64_t head = view_head(feed->view).n;
-    bool reads = feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
-    if (reads && feed->top.n > head)
+    if (feed_is_reading(feed) && feed->top.n > head)
         head = feed->top.n;
     if (own->usable && own->latest > head && !feed_is_suspect(feed, feed->own))
         head = own->latest;

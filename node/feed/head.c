@@ -415,9 +415,8 @@ static void go_on(struct feed *feed)
  * A provider is given time for that proof, and the own node's blocks would wait with it. */
 static void return_lead_to_own(struct feed *feed)
 {
-    bool is_reading = feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
-    if (is_reading && feed->live && feed->leader != feed->own && feed->seal.state == SEAL_ASKED &&
-        choose(feed, feed->base.slot.height, true) == feed->own) {
+    if (feed_is_reading(feed) && feed->live && feed->leader != feed->own &&
+        feed->seal.state == SEAL_ASKED && choose(feed, feed->base.slot.height, true) == feed->own) {
         feed->phase = FEED_BACK;
         feed->back_all = true;
     }

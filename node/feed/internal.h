@@ -332,6 +332,8 @@ void feed_trouble(struct feed *feed, const struct fault *fault);
 
 /* So long a wait in the chain's own rhythm, as its latest blocks show it. */
 int64_t feed_wait(const struct feed *feed, int64_t ms);
+/* Returns whether a round of blocks is under way, with its seal. */
+bool feed_is_reading(const struct feed *feed);
 
 /* Returns new parameters of "blockchain", for the headers from `lowest` to `highest`. */
 json_t *feed_build_header_params(uint64_t lowest, uint64_t highest);

@@ -89,6 +89,11 @@ int64_t feed_wait(const struct feed *feed, int64_t ms)
     return block_ms * 10 > FEED_BLOCK_MS ? ms * block_ms / FEED_BLOCK_MS : ms / 10;
 }
 
+bool feed_is_reading(const struct feed *feed)
+{
+    return feed->phase == FEED_RANGE || feed->phase == FEED_SEAL;
+}
+
 /* Abandons the current round of reading blocks, to retry it after a short pause, and logs `why`.
  * With `all`, the blocks that were fetched but not yet processed are fetched again too. */
 void feed_stand_back(struct feed *feed, const char *why, bool all)

@@ -297,6 +297,11 @@ class Waiting(Case):
 
 # --- it runs, and could not have its turn ---
 
+def far_ahead(_params, answer):
+    answer["sync_info"]["latest_block_height"] = str(int(answer["sync_info"]["latest_block_height"]) + 1000)
+    return answer
+
+
 class Warnings(Case):
     base = PORT + 200
 
@@ -459,10 +464,6 @@ class Warnings(Case):
             answer["block"]["header"]["app_hash"] = "00" * 32
             return answer
 
-        def far_ahead(_params, answer):
-            answer["sync_info"]["latest_block_height"] = str(int(answer["sync_info"]["latest_block_height"]) + 1000)
-            return answer
-
         def other_hash(_params, answer):
             answer["sync_info"]["latest_block_hash"] = "AB" * 32
             return answer
@@ -477,9 +478,6 @@ class Warnings(Case):
 
     def test_invented_head_holds_up_no_block(self):
         """Once the chain's pace is known, a backlog is read slowly, and this one never ends."""
-        def far_ahead(_params, answer):
-            answer["sync_info"]["latest_block_height"] = str(int(answer["sync_info"]["latest_block_height"]) + 1000)
-            return answer
         self.net.wait_height(100)
         for _start in range(3):
             with Proxy(self.net.urls[1], {"status": far_ahead}) as other:
