@@ -259,8 +259,9 @@ class Accidents:
         binary = self.net.make_version("odd")
         with binary.open("a") as file:
             file.write("\nthe moon is out of phase")
+        version = (self.home / "cosmovisor/current").resolve().name
         self.replace_binary(binary)
-        concern = self.await_advice(r"--to (genesis|v2) --file /", "invalid character")
+        concern = self.await_advice(f"--to {version} --file /", "invalid character")
         self.follow(concern)
 
     def new_words_after_nothing(self) -> None:
