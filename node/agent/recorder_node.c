@@ -171,9 +171,9 @@ void recorder_follow_node(struct agent *agent)
     bool is_known = agent->recorder->blocks.height > 0 &&
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
     const struct vitals *vitals = &agent->vitals;
+    const bool works = vitals->run.answers || is_only_rpc_silent(vitals);
     /* Until a rollback starts the node, it is the failed version that still answers. */
-    bool is_up = (vitals->run.answers || is_only_rpc_silent(vitals)) &&
-                 (agent->node.step != STEP_RESTORE || runtime_is_starting(agent->runtime));
+    bool is_up = works && (agent->node.step != STEP_RESTORE || runtime_is_starting(agent->runtime));
     if (node->answered_ms == 0 && now_ms - node->opened_ms > FIRST_ANSWER_MS)
         node->unwatched_ms = 0;
     if (node->down_ms != 0 && node->answered_ms == 0 && is_up) {
@@ -184,12 +184,11 @@ void recorder_follow_node(struct agent *agent)
     }
     if (agent->vitals.run.answers)
         node->unwatched_stop_ms = 0;
-    if (vitals->run.answers || vitals->unanswered_ms == 0 || !is_known || node->down_ms != 0)
+    if (works || vitals->unanswered_ms == 0 || !is_known || node->down_ms != 0)
         return;
     if (agent->node.step == STEP_STOP || agent_is_in_maintenance(agent))
         recorder_note_node_down(agent, "work", "");
-    else if (!is_only_rpc_silent(vitals) &&
-             measure_silence_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_BROKEN_LIMIT))
+    else if (measure_silence_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_BROKEN_LIMIT))
         recorder_note_node_down(agent, "no-answer", "");
 }
 
