@@ -136,6 +136,12 @@ bool vitals_signs_without_rpc(const struct vitals *vitals)
            vitals_can_see_signatures(vitals) && vitals_measure_unsigned_ms(vitals) == 0;
 }
 
+bool vitals_is_node_up(const struct vitals *vitals)
+{
+    return vitals->run.answers || (vitals->unanswered_ms != 0 && vitals->outage.since_ms == 0 &&
+                                   !vitals_has_run_ended(vitals));
+}
+
 bool vitals_has_voted_in_halt(const struct vitals *vitals)
 {
     return vitals->run.vote.is_in_halt && vitals->facts.role == VITALS_VALIDATOR;

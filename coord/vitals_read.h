@@ -186,6 +186,9 @@ bool vitals_has_just_signed(const struct vitals *vitals);
 int64_t vitals_measure_unsigned_ms(const struct vitals *vitals);
 /* Returns whether the validator signs although its node's RPC has long given no answer. */
 bool vitals_signs_without_rpc(const struct vitals *vitals);
+/* Returns whether the node answers, or evidence has ended the outage that its silence began. That
+ * evidence is not taken for a run that has ended, since a spare can give it. */
+bool vitals_is_node_up(const struct vitals *vitals);
 /* Returns whether the evidence is too old to call the node working. That is so a few seconds after
  * a failure, and long before anything is sent or done. */
 bool vitals_is_evidence_late(const struct vitals *vitals);

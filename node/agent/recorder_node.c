@@ -155,14 +155,6 @@ void recorder_take_exit(struct agent *agent, const char *text)
     recorder_save(agent);
 }
 
-/* Returns whether a node that does not answer is known to work all the same. */
-static bool is_only_rpc_silent(const struct vitals *vitals)
-{
-    return vitals->outage.since_ms == 0 && vitals->unanswered_ms != 0 &&
-           vitals->signatures.evidence.made_ms > vitals->unanswered_ms &&
-           vitals->facts.role == VITALS_VALIDATOR && !vitals_has_run_ended(vitals);
-}
-
 void recorder_follow_node(struct agent *agent)
 {
     struct node_record *node = &agent->recorder->node;
@@ -171,7 +163,7 @@ void recorder_follow_node(struct agent *agent)
     bool is_known = agent->recorder->blocks.height > 0 &&
                     (agent->turn.started || agent_measure_trouble_ms(agent) > 0);
     const struct vitals *vitals = &agent->vitals;
-    const bool works = vitals->run.answers || is_only_rpc_silent(vitals);
+    const bool works = vitals_is_node_up(vitals);
     /* Until a rollback starts the node, it is the failed version that still answers. */
     bool is_up = works && (agent->node.step != STEP_RESTORE || runtime_is_starting(agent->runtime));
     if (node->answered_ms == 0 && now_ms - node->opened_ms > FIRST_ANSWER_MS)

@@ -259,6 +259,21 @@ static void a_vote_from_before_the_exit_ends_no_outage(void **)
          {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
 }
 
+static void a_signature_shows_a_silent_node_up_but_no_ended_one(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_CLOSED_PORT, VITALS_UNANSWERED, OUTAGE});
+    assert_false(vitals_is_node_up(&world.vitals));
+    for (int i = 0; i < 3; i++)
+        vitals_world_play(&world, MOVE_SIGNED);
+    assert_true(vitals_is_node_up(&world.vitals));
+    vitals_world_play(&world, MOVE_EXIT);
+    for (int i = 0; i < 3; i++)
+        vitals_world_play(&world, MOVE_SIGNED);
+    assert_int_equal(world.vitals.outage.since_ms, 0);
+    assert_false(vitals_is_node_up(&world.vitals));
+}
+
 /* The agent reads a signed block, which a clock has dated so long ago. */
 static void read_signed_block(int64_t age_ms)
 {
@@ -564,6 +579,7 @@ int main(void)
         cmocka_unit_test(an_earlier_runs_log_counts_until_the_next_answers),
         cmocka_unit_test(only_a_block_ends_a_series_of_exits),
         cmocka_unit_test(a_vote_from_before_the_exit_ends_no_outage),
+        cmocka_unit_test(a_signature_shows_a_silent_node_up_but_no_ended_one),
         cmocka_unit_test(the_signatures_of_a_stall_end_no_later_outage),
         cmocka_unit_test(a_wrong_hash_is_the_nodes_own_only_once_it_is_left_behind),
         cmocka_unit_test(a_node_without_peers_is_level_with_no_one),
