@@ -106,7 +106,7 @@ ROW(FUNDS_LOW, "funds-low", CARE("funds"), "its account cannot pay for a turn")
 /* --- the network --- */
 ROW(CHAIN_STOPPED, "chain-stopped", CASE(MESSAGE_HALTED, ""), "the chain has stopped for everyone", OF_NETWORK, .is_outage = true, .explains_silence = true, .is_told_by_halt = true, SEE("The chain has stopped"))
 ROW(BELOW_FLOOR, "below-floor", CASE(MESSAGE_NETWORK, "floor"), "too few validators are live", OF_NETWORK)
-ROW(FEW_VALIDATORS, "few-validators", CASE(MESSAGE_NETWORK, "low"), "the network has fewer validators than min_validators", OF_NETWORK)
+ROW(FEW_VALIDATORS, "few-validators", CASE(MESSAGE_NETWORK, "low"), "the network has fewer validators than the chain requires", OF_NETWORK)
 ROW(OTHER_OVERDUE, "other-overdue", CASE(MESSAGE_NETWORK, "overdue"), "a different validator is overdue from its turn", OF_NETWORK)
 ROW(TURNS_FROZEN, "turns-frozen", CASE(MESSAGE_FROZEN, ""), "turns are frozen", OF_NETWORK, .reports_held_turn = true)
 ROW(CHARTERS_DIFFER, "charters-differ", CARE("charter"), "other validators have a different charter")
