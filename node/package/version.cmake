@@ -1,5 +1,5 @@
 # The version of this tree: that of the tag at its commit (v1.2.3), otherwise the next one, here.
-set(version 0.8.0)
+set(version 0.9.0)
 file(STRINGS "${CMAKE_CURRENT_LIST_DIR}/commit.txt" archived)
 set(tags "")
 if(EXISTS "${CMAKE_CURRENT_LIST_DIR}/../../.git")
