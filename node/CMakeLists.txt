@@ -15,7 +15,6 @@ add_library(stagger_node STATIC
     agent/control.c
     agent/dry_run.c
     agent/forget.c
-    agent/extension.c
     agent/host.c
     agent/key.c
     agent/last_look.c
@@ -561,6 +560,7 @@ add_library(stagger_node STATIC
     status/concern_validator.c
     status/draw_wait.c
     status/estimate.c
+    status/extension.c
     status/follower.c
     status/incident.c
     status/jail.c

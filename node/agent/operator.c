@@ -4,7 +4,6 @@
 
 #include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
-#include "node/agent/extension.h"
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/recorder.h"
@@ -21,6 +20,7 @@
 #include "node/runtime/start_obstacle.h"
 #include "node/guard/guard.h"
 #include "node/state/permit.h"
+#include "node/status/extension.h"
 #include "node/status/planned.h"
 
 #define NAME_WAIT_MS 5000 /* for the target's binary to print its version */
@@ -188,6 +188,16 @@ static bool lacks_backup(const struct agent *agent, const struct agent_request *
            !runtime_makes_backups(agent->runtime) && !backup_is_out_of_reach(agent->settings);
 }
 
+/* Passes on the time of a repeated `pause`. Returns `warning` if that was not taken, or NULL. */
+static const char *extend_maintenance(struct agent *agent, const struct agent_request *request,
+                                      char warning[FAULT_MAX])
+{
+    if (request->question != ASK_PAUSE || request->expected_ms == EXPECTED_UNSAID)
+        return NULL;
+    bool heeds_limits = stop_heeds(stop_gate_classify_request(agent, request), STOP_GETS_NO_TURN);
+    return extension_take_time(agent, agent_expected_ms(agent, request), heeds_limits, warning);
+}
+
 /* To the core; returns its answer. */
 static json_t *obey(struct agent *agent, const struct agent_request *request,
                     enum coord_reason refusal)
@@ -198,7 +208,7 @@ static json_t *obey(struct agent *agent, const struct agent_request *request,
     bool obeyed = refusal == REASON_NONE, forced = agent_request_skips_turn(request);
     json_t *risks = forced && agent_is_ready(agent) ? agent_list_force_risks(agent, request) : NULL;
     char note_text[FAULT_MAX], warning_text[FAULT_MAX];
-    const char *warning = obeyed ? extension_take_request(agent, request, warning_text) : NULL;
+    const char *warning = obeyed ? extend_maintenance(agent, request, warning_text) : NULL;
     if (obeyed)
         recorder_take_request(agent, request);
     bool has_no_backup = obeyed && lacks_backup(agent, request);

@@ -25,15 +25,14 @@ static json_t *judge_overdue_node(const struct agent *agent, int64_t since_ms, c
                         agent->vitals.run.answers ? lack : "it does not answer yet");
 }
 
-static bool awaits_no_block(const struct agent_alarm *alarm)
+static bool awaits_no_block(enum alarm_answer answer)
 {
-    return alarm->answer == ALARM_IDLE_CHAIN || alarm->answer == ALARM_HALT ||
-           alarm->answer == ALARM_UPGRADE_STEP;
+    return answer == ALARM_IDLE_CHAIN || answer == ALARM_HALT || answer == ALARM_UPGRADE_STEP;
 }
 
 json_t *restart_judge_outcome(const struct agent *agent)
 {
-    const struct agent_alarm *alarm = &agent->alarm;
+    const enum alarm_answer answer = agent->excuses.answer;
     int64_t started_ms = agent->vitals.run.began_ms;
     const char *text = NULL;
     if (owner_is_restarting(&agent->owner))
@@ -52,9 +51,9 @@ json_t *restart_judge_outcome(const struct agent *agent)
         agent->vitals.signatures.evidence.made_ms > started_ms)
         text = agent_is_follower(agent) ? "restarted, and in sync again"
                                         : "restarted, and signing again";
-    else if (alarm->answer == ALARM_OUT_OF_SET)
+    else if (answer == ALARM_OUT_OF_SET)
         text = "restarted; the validator is out of the set";
-    else if (awaits_no_block(alarm))
+    else if (awaits_no_block(answer))
         text = "restarted; no block has come since";
     return text ? json_pack("{s:b, s:s, s:s}", "ok", 1, "code", "done", "text", text)
                 : judge_overdue_node(agent, started_ms, RESTARTED);
@@ -63,7 +62,7 @@ json_t *restart_judge_outcome(const struct agent *agent)
 bool restart_awaits_released_node(const struct agent *agent)
 {
     const struct guard_key *key = &agent->guard.key;
-    const struct agent_alarm *alarm = &agent->alarm;
+    const enum alarm_answer answer = agent->excuses.answer;
     const struct dated_block *evidence = &agent->vitals.signatures.evidence;
     /* A node with a third of the power takes the spare's blocks as if they were new. */
     bool is_dated_later =
@@ -73,7 +72,7 @@ bool restart_awaits_released_node(const struct agent *agent)
     if (key->released_ms == 0 || (has_signed && !agent->vitals.run.answer.is_catching_up))
         return false;
     return !agent->vitals.run.answers || agent->vitals.run.answer.is_catching_up ||
-           (alarm->answer != ALARM_OUT_OF_SET && !awaits_no_block(alarm));
+           (answer != ALARM_OUT_OF_SET && !awaits_no_block(answer));
 }
 
 json_t *restart_judge_released_node(const struct agent *agent)

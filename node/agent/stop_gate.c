@@ -167,7 +167,7 @@ static json_t *find_failed_halt(const struct agent *agent, const struct agent_re
 
 /* Returns whether the request's stop depends on the chain's draw, or skips that. The restart of a
  * node that gives the chain nothing does neither, and nor does a rollback within the turn. */
-static bool concerns_draw(const struct agent *agent, const struct agent_request *request)
+static bool is_left_to_draw(const struct agent *agent, const struct agent_request *request)
 {
     return request->question != ASK_CANCEL && !restart_takes_request(agent, request) &&
            !serves_upgrade(agent, request);
@@ -179,7 +179,7 @@ static struct agent_reason explain_lack_of_turn(const struct agent *agent,
                                                 const struct agent_request *request)
 {
     const struct agent_reason nothing = {.code = nullptr};
-    if (!concerns_draw(agent, request) || !settings_watches_only(agent->settings) ||
+    if (!is_left_to_draw(agent, request) || !settings_watches_only(agent->settings) ||
         !would_stop_cost_signatures(agent))
         return nothing;
     const int64_t expected_ms = agent_expected_ms(agent, request);
@@ -206,7 +206,7 @@ static json_t *refuse_heavy_validator(const struct agent_request *request, const
 /* On KIRA and DCL such a validator would leave the set for good, which the core refuses. */
 static json_t *find_lasting_need(const struct agent *agent, const struct agent_request *request)
 {
-    if (!concerns_draw(agent, request))
+    if (!is_left_to_draw(agent, request))
         return nullptr;
     if (agent_is_follower(agent)) { /* its node can have become a validator */
         const struct agent_reason why = permit_decide(agent, 0).why;

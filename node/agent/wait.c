@@ -269,9 +269,9 @@ static bool is_return_still_open(const struct agent *agent, const struct agent_w
     json_t *outcome = restart_judge_outcome(agent);
     bool has_restarted = in_bool(outcome, "ok");
     json_decref(outcome);
-    bool is_unread = !agent_hears_commands(agent) && agent->alarm.answer != ALARM_RECENT;
+    bool is_unread = !agent_hears_commands(agent) && agent->excuses.answer != ALARM_RECENT;
     return has_restarted && (is_unread || status_is_known_out_of_set(agent) ||
-                             agent->alarm.answer == ALARM_OUT_OF_SET ||
+                             agent->excuses.answer == ALARM_OUT_OF_SET ||
                              !coord_between_turns(agent->core.memory.state));
 }
 

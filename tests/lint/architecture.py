@@ -19,6 +19,9 @@ class Rule(NamedTuple):
     complaint: str
 
 
+# These files of node/agent/ only tell: status, pages, metrics, alerts and the history.
+TELLERS = r"(?:status\w*|page|web|metrics|notifications|recorder\w*)\.[ch]$"
+
 RULES = (
     Rule(
         r"node/(?!runtime/|agent/owner\.c$)",
@@ -56,8 +59,8 @@ RULES = (
         "only node/vitals/ writes the vitals (coord/VITALS.md)",
     ),
     Rule(
-        r"node/(?:alarm|group|guard|state|upgrade|vitals)/",
-        r"->(?:alarm|concerns)\b|\bconcerns_\w+\(",
+        r"node/(?:alarm|group|guard|state|upgrade|vitals)/|node/agent/(?!" + TELLERS + ")",
+        r"->(?:alarm|concerns)\b|\bconcerns_(?!destroy)\w+\(",
         "nothing that decides reads what node/status/ writes (coord/VITALS.md)",
     ),
     Rule(

@@ -203,6 +203,10 @@ class Architecture(unittest.TestCase):
         places = [f"node/upgrade/a.c:{line}" for line in range(1, 6)]
         self.assertEqual(self.find_places(tree), ["node/guard/health.c:1", *places])
 
+    def test_the_agent_reads_the_last_alarm_only_to_tell_it(self):
+        tree = dict.fromkeys(("node/agent/wait.c", "node/agent/metrics.c"), "agent->alarm.answer;\n")
+        self.assertEqual(self.find_places(tree), ["node/agent/wait.c:1"])
+
     def test_no_check_reads_the_earlier_concerns(self):
         files = ("node/status/concern_node.c", "node/status/concern_keep.c")
         tree = dict.fromkeys(files, "agent->concerns->count;\n")

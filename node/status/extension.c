@@ -1,8 +1,7 @@
 /* Extends a maintenance (extension.h). */
-#include "node/agent/extension.h"
+#include "node/status/extension.h"
 
 #include "coord/open.h"
-#include "node/agent/stop_gate.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
@@ -10,10 +9,9 @@
 
 /* Returns the longest time that the maintenance could have asked for at its stop. Only a chain
  * without a pause has limits, and they hold for a validator that no other node signs for. */
-static int64_t find_limit_ms(const struct agent *agent, const struct agent_request *request)
+static int64_t find_limit_ms(const struct agent *agent)
 {
-    if (!stop_heeds(stop_gate_classify_request(agent, request), STOP_GETS_NO_TURN) ||
-        !settings_watches_only(agent->settings) || agent_is_follower(agent) ||
+    if (!settings_watches_only(agent->settings) || agent_is_follower(agent) ||
         settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON))
         return INT64_MAX;
     int64_t jail_ms = status_get_time_to_jail_ms(agent);
@@ -36,17 +34,16 @@ static void explain_limit(int64_t limit_ms, struct fault *why)
         (void)fault_set(why, "work can use half of the downtime until jail, which is %s", limit);
 }
 
-const char *extension_take_request(struct agent *agent, const struct agent_request *request,
-                                   char warning[FAULT_MAX])
+const char *extension_take_time(struct agent *agent, int64_t announced_ms, bool heeds_limits,
+                                char warning[FAULT_MAX])
 {
     const struct work *work = &agent->alarm.work;
-    int64_t wanted_ms = planned_subtract_wait_ms(agent, agent_expected_ms(agent, request));
+    int64_t wanted_ms = planned_subtract_wait_ms(agent, announced_ms);
     char time[INPUT_DURATION_MAX];
     struct fault why = {""};
-    if (request->question != ASK_PAUSE || request->expected_ms == EXPECTED_UNSAID ||
-        work->task != WORK_MAINTENANCE || wanted_ms == work->expected_ms)
+    if (work->task != WORK_MAINTENANCE || wanted_ms == work->expected_ms)
         return NULL;
-    int64_t limit_ms = find_limit_ms(agent, request);
+    int64_t limit_ms = heeds_limits ? find_limit_ms(agent) : INT64_MAX;
     if (wanted_ms < work->expected_ms)
         (void)fault_set(&why, "only a longer time replaces the first");
     else if (wanted_ms > limit_ms)
