@@ -138,8 +138,11 @@ bool vitals_signs_without_rpc(const struct vitals *vitals)
 
 bool vitals_is_node_up(const struct vitals *vitals)
 {
-    return vitals->run.answers || (vitals->unanswered_ms != 0 && vitals->outage.since_ms == 0 &&
-                                   !vitals_has_run_ended(vitals));
+    const bool has_signed_since = vitals->facts.role == VITALS_VALIDATOR &&
+                                  vitals->unanswered_ms != 0 &&
+                                  vitals->signatures.evidence.made_ms > vitals->unanswered_ms;
+    return vitals->run.answers ||
+           (has_signed_since && vitals->outage.since_ms == 0 && !vitals_has_run_ended(vitals));
 }
 
 bool vitals_has_voted_in_halt(const struct vitals *vitals)

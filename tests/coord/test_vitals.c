@@ -262,7 +262,7 @@ static void a_vote_from_before_the_exit_ends_no_outage(void **)
 static void a_signature_shows_a_silent_node_up_but_no_ended_one(void **)
 {
     settle(VITALS_VALIDATOR, false);
-    PLAY({MOVE_CLOSED_PORT, VITALS_UNANSWERED, OUTAGE});
+    PLAY({MOVE_CLOSED_PORT, VITALS_UNANSWERED, FINE});
     assert_false(vitals_is_node_up(&world.vitals));
     for (int i = 0; i < 3; i++)
         vitals_world_play(&world, MOVE_SIGNED);
