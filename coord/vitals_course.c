@@ -166,6 +166,17 @@ static enum vitals_source find_witness_of_blocks(const struct vitals *vitals)
     return find_source_ahead(vitals);
 }
 
+/* Returns whether a source continues beyond the node and the halt. One that only catches up to the
+ * halt is ahead of a node that is behind, too. */
+static bool is_anyone_past_halt(const struct vitals *vitals)
+{
+    for (enum vitals_source source = VITALS_PEERS; source <= VITALS_OUTSIDE; source++)
+        if (is_report_ahead(vitals, source) &&
+            get_reported_block(vitals, source) > vitals->course.halt.height)
+            return true;
+    return false;
+}
+
 /* Returns whether a block has come after the halt. A fork's blocks have lower heights. */
 static bool has_block_ended_halt(const struct vitals *vitals)
 {
@@ -174,7 +185,7 @@ static bool has_block_ended_halt(const struct vitals *vitals)
                                     get_reported_block(vitals, VITALS_OTHERS) > course->halt.height;
     return course->head.height > course->halt.height ||
            course->head.time.ms > course->halt.since.ms || do_others_continue ||
-           vitals_is_anyone_ahead(vitals);
+           is_anyone_past_halt(vitals);
 }
 
 static void set_course(struct vitals *vitals, enum verdict_chain kind, enum vitals_source shown_by)

@@ -264,10 +264,20 @@ void vitals_begin_outage(struct vitals *vitals, int64_t since_ms)
                                             .height = find_current_height(vitals)};
 }
 
+/* Returns whether the latest known block is recent, or the node has just shown none beyond it.
+ * Otherwise the node can have signed any number of blocks that the agent has yet to read. */
+static bool is_head_current(const struct vitals *vitals)
+{
+    const struct vitals_run *run = &vitals->run;
+    return vitals_is_within(vitals, vitals->course.head.made_ms, VITALS_STILL_LIMIT) ||
+           (vitals_is_within(vitals, run->answered_ms, VITALS_STILL_LIMIT) &&
+            !run->answer.is_catching_up);
+}
+
 void vitals_note_end_in_outage(struct vitals *vitals)
 {
     vitals->outage.ended = vitals->now;
-    vitals->outage.height = find_current_height(vitals);
+    vitals->outage.height = is_head_current(vitals) ? find_current_height(vitals) : 0;
 }
 
 /* Notes the blocks for which no signature was due, because the node was not meant to give one. */
@@ -291,7 +301,8 @@ static bool has_logged_trouble(const struct vitals *vitals)
 }
 
 /* Returns whether the node works although no block can show that: it has voted in a halt, or is
- * level with its peers while the chain rests. One that has no vote to give is level in a halt too. */
+ * seen to follow, level with its peers, while the chain rests. One that has no vote to give is
+ * level in a halt too. */
 static bool does_node_work_without_blocks(const struct vitals *vitals)
 {
     if (vitals_has_voted_in_halt(vitals))
@@ -299,7 +310,8 @@ static bool does_node_work_without_blocks(const struct vitals *vitals)
     const bool can_be_level =
         vitals->facts.role != VITALS_VALIDATOR && vitals->course.kind == VERDICT_CHAIN_HALTED;
     const bool rests = vitals->course.kind == VERDICT_CHAIN_IDLES &&
-                       !vitals_is_node_silent(vitals) && vitals_measure_absence_ms(vitals) < 0;
+                       vitals->run.stage == VITALS_FOLLOWING && !vitals_is_node_silent(vitals) &&
+                       vitals_measure_absence_ms(vitals) < 0;
     const bool can_sign = !vitals->facts.cannot_sign && !has_logged_trouble(vitals);
     return (can_be_level || rests) && can_sign && vitals_are_peers_level(vitals);
 }

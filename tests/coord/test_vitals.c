@@ -314,6 +314,41 @@ static void the_signatures_of_a_stall_end_no_later_outage(void **)
     assert_int_equal(list_findings(&world.vitals), FINE);
 }
 
+/* The node is the only source of blocks. It has signed on without its RPC, and then died. */
+static void the_signatures_of_unseen_blocks_end_no_later_outage(void **)
+{
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_TIMEOUT, VITALS_UNANSWERED, FINE}, {MOVE_WAIT, VITALS_UNANSWERED, OUTAGE},
+         {MOVE_WAIT, VITALS_UNANSWERED, OUTAGE}, {MOVE_EXIT, VITALS_EXITED, OUTAGE},
+         {MOVE_PAGE, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE});
+    for (int64_t age_ms = 25000; age_ms > 5000; age_ms -= 1000)
+        read_signed_block(age_ms);
+    assert_true(world.vitals.outage.was_critical);
+    PLAY({MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE});
+    read_signed_block(0);
+    assert_int_equal(list_findings(&world.vitals), FINE);
+}
+
+/* A new agent reads the blocks from before the outage, while the node keeps exiting. */
+static void the_signatures_of_earlier_blocks_end_no_stored_outage(void **)
+{
+    constexpr uint64_t EARLIER_BLOCKS = 30;
+    settle(VITALS_VALIDATOR, false);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_PAGE, VITALS_EXITED, OUTAGE},
+         {MOVE_AGENT_RESTART, VITALS_UNSEEN, OUTAGE});
+    for (uint64_t back = EARLIER_BLOCKS; back > 0; back--) {
+        const struct instant time = {world.block_time.ms - (1000 * (int64_t)back)};
+        vitals_world_pass_event(
+            &world, (struct vitals_event){
+                        .kind = VITALS_BLOCK,
+                        .block = {.dated = {.height = world.chain_height - back, .time = time},
+                                  .has_vote = true}});
+        if (back == EARLIER_BLOCKS / 2)
+            vitals_world_play(&world, MOVE_EXIT);
+    }
+    assert_true(world.vitals.outage.was_critical);
+}
+
 static void a_wrong_hash_is_the_nodes_own_only_once_it_is_left_behind(void **)
 {
     const struct vitals_failure wrong = {.line.kind = FAILURE_WRONG_HASH};
@@ -359,6 +394,29 @@ static void a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt(void **)
          {MOVE_VOTE_IN_HALT, VITALS_FOLLOWING, HALT}, {MOVE_SIGNED, VITALS_FOLLOWING, FINE});
 }
 
+static void report_rise_to(enum vitals_source source, uint64_t height)
+{
+    for (uint64_t shown = height - 1; shown <= height; shown++)
+        vitals_world_pass_event(
+            &world, (struct vitals_event){.kind = VITALS_REPORT, .report = {source, shown, 1}});
+}
+
+/* The own node is down, so a new agent knows no height of it. Peers report their next block. */
+static void nodes_that_catch_up_to_a_halt_do_not_end_it(void **)
+{
+    for (enum vitals_source source = VITALS_PEERS; source <= VITALS_OUTSIDE; source++) {
+        const bool is_of_peers = source == VITALS_PEERS || source == VITALS_OUTSIDE;
+        settle(VITALS_VALIDATOR, false);
+        PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_WAIT, VITALS_EXITED, OUTAGE},
+             {MOVE_OTHERS_STAND, VITALS_EXITED, OUTAGE | HALT},
+             {MOVE_AGENT_RESTART, VITALS_UNSEEN, OUTAGE | HALT});
+        report_rise_to(source, world.chain_height + is_of_peers);
+        assert_int_equal(list_findings(&world.vitals), OUTAGE | HALT);
+        report_rise_to(source, world.chain_height + is_of_peers + 1);
+        assert_int_equal(list_findings(&world.vitals), OUTAGE);
+    }
+}
+
 static void on_a_resting_chain_the_others_have_to_be_asked(void **)
 {
     settle(VITALS_VALIDATOR, true);
@@ -367,6 +425,25 @@ static void on_a_resting_chain_the_others_have_to_be_asked(void **)
          {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE}, {MOVE_WAIT, VITALS_FOLLOWING, FINE},
          {MOVE_COMPLAINT, VITALS_FOLLOWING, OUTAGE | SIGNER_AWAY},
          {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE | SIGNER_AWAY});
+}
+
+/* A node casts no vote while it is catching up. */
+static void on_a_resting_chain_a_sync_ends_no_outage(void **)
+{
+    settle(VITALS_VALIDATOR, true);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
+         {MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE}, {MOVE_OTHERS_STAND, VITALS_SYNCING, OUTAGE},
+         {MOVE_WAIT, VITALS_SYNCING, OUTAGE}, {MOVE_SAME_BLOCK, VITALS_FOLLOWING, FINE});
+}
+
+static void on_a_resting_chain_a_stall_ends_no_outage(void **)
+{
+    settle(VITALS_VALIDATOR, true);
+    PLAY({MOVE_EXIT, VITALS_EXITED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
+         {MOVE_SAME_BLOCK, VITALS_FOLLOWING, OUTAGE}, {MOVE_WAIT, VITALS_FOLLOWING, OUTAGE},
+         {MOVE_OTHERS_STAND, VITALS_FOLLOWING, OUTAGE});
+    world.now_ms += 70000;
+    PLAY({MOVE_STALL, VITALS_UNSEEN, OUTAGE}, {MOVE_SAME_BLOCK, VITALS_FOLLOWING, FINE});
 }
 
 static void without_its_own_signature_a_node_needs_a_block_in_sync(void **)
@@ -581,10 +658,15 @@ int main(void)
         cmocka_unit_test(a_vote_from_before_the_exit_ends_no_outage),
         cmocka_unit_test(a_signature_shows_a_silent_node_up_but_no_ended_one),
         cmocka_unit_test(the_signatures_of_a_stall_end_no_later_outage),
+        cmocka_unit_test(the_signatures_of_unseen_blocks_end_no_later_outage),
+        cmocka_unit_test(the_signatures_of_earlier_blocks_end_no_stored_outage),
         cmocka_unit_test(a_wrong_hash_is_the_nodes_own_only_once_it_is_left_behind),
         cmocka_unit_test(a_node_without_peers_is_level_with_no_one),
         cmocka_unit_test(a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt),
+        cmocka_unit_test(nodes_that_catch_up_to_a_halt_do_not_end_it),
         cmocka_unit_test(on_a_resting_chain_the_others_have_to_be_asked),
+        cmocka_unit_test(on_a_resting_chain_a_sync_ends_no_outage),
+        cmocka_unit_test(on_a_resting_chain_a_stall_ends_no_outage),
         cmocka_unit_test(without_its_own_signature_a_node_needs_a_block_in_sync),
         cmocka_unit_test(evidence_is_late_after_two_misses_or_three_blocks),
         cmocka_unit_test(health_follows_the_run),
