@@ -203,8 +203,8 @@ static bool is_node_left_alone(const struct agent *agent)
 {
     const struct coord_memory *memory = agent_find_turn_memory(agent);
     bool is_kept_up = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
-    bool is_in_work = (memory && !coord_between_turns(memory->state)) ||
-                      owner_is_restarting(&agent->owner) || agent->node.restart.is_for_setting;
+    bool is_in_work =
+        (memory && !coord_between_turns(memory->state)) || owner_is_restarting(&agent->owner);
     bool is_judged = guard_has_previous_version(agent) || agent_node_or_chain_is_upgrading(agent);
     return is_kept_up && !is_in_work && !is_judged && !guard_signs_elsewhere(agent);
 }
