@@ -792,3 +792,13 @@ def test_only_a_slow_chain_that_no_one_shows_undoes_a_patch_behind_a_proxy(
     start_node(history, 1000, OLD)
     for invariant in ("good-stays", "undone-on-evidence"):
         assert (list_kinds(history, invariant) == []) == (has_slowed and not has_others)
+
+
+@pytest.mark.parametrize(
+    ("named", "is_true"), [("block 99: ", True), ("block 120: ", False), ("", False)]
+)
+def test_a_line_about_a_block_is_judged_at_that_block(history, named, is_true):
+    change_blocks(history, 600, signed=False)
+    history.lines = [(750, "agent", f"{named}done, signing again")]
+    has_false_line = any("signing again" in kind for kind in list_kinds(history, "true-status"))
+    assert has_false_line != is_true

@@ -183,6 +183,14 @@ def has_signed_lately(history: History, at: float) -> bool:
     return any(block.signed for block in history.find_blocks(0, at + 1)[-6:])
 
 
+def date_line(history: History, at: float, text: str) -> float:
+    """Returns the time of which a line of the log speaks. That of the core begins with its block,
+    which an agent can read late."""
+    named = re.search(r"\bblock (\d+): ", text)
+    made = [b.at for b in history.find_blocks(0, at) if named and b.height == int(named[1])]
+    return made[-1] if made else at
+
+
 def list_false_all_clears(history: History) -> Violations:
     past: dict[str, dict[str, Any]] = {
         one["ended"] + one["kind"]: one
@@ -202,7 +210,7 @@ def list_false_all_clears(history: History) -> Violations:
         if (
             who == "agent"
             and re.search("(signing|in sync) again", text)
-            and not has_signed_lately(history, at)
+            and not has_signed_lately(history, date_line(history, at, text))
         ):
             yield Violation(at, '"signing again" while the validator does not sign', text)
     for command in history.find_commands(0, FOREVER, "backup restore"):
