@@ -387,6 +387,16 @@ def test_request_does_not_vanish(history, line, end, kind):
     assert list_kinds(history, "requests-end") == []
 
 
+@pytest.mark.parametrize(("stalled_until", "is_fair"), [(605, True), (595, False)])
+def test_an_upgrade_replaces_a_request_that_has_come_in_the_same_stall(
+    history, stalled_until, is_fair
+):
+    history.stalls = [Period(560, stalled_until)]
+    history.events = [(590, Event.UPGRADE_HEIGHT_REACHED)]
+    type_command(history, 600, "reboot")
+    assert (list_kinds(history, "requests-end") == []) == is_fair
+
+
 @pytest.mark.parametrize("has_voted", [False, True])
 @pytest.mark.parametrize("signs", [False, True])
 def test_maintenance_ends_if_a_validator_without_a_vote_signs_again(history, has_voted, signs):

@@ -176,13 +176,16 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
         run.version.name == request.target for run in history.runs if run.at <= since < run.ended_at
     )
     is_stopping = any(since <= run.asked_to_stop_at <= until < run.ended_at for run in history.runs)
+    # A stalled agent gets the request and the upgrade's height at the same moment.
+    heard_since = min([since, *(s.since for s in history.stalls if s.since <= since <= s.until)])
     return bool(
         is_done
         or is_stopping
         or has_failed
         or others
         or was_installed
-        or history.count_events(since, until, Event.UPGRADE_HEIGHT_REACHED, *WORK_BY_HAND)
+        or history.count_events(heard_since, until, Event.UPGRADE_HEIGHT_REACHED)
+        or history.count_events(since, until, *WORK_BY_HAND)
     )
 
 
