@@ -63,12 +63,12 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
     [PHRASE_SIGNATURE_FOUND] = ANY_OF("found signature from the same key"),
     [PHRASE_BEFORE_HEIGHT] = ANY_OF(" height="),
-    /* These are from Tendermint 0.32 to CometBFT 1, and their forks. */
+    /* These are from Tendermint 0.32 to CometBFT 1, and their forks. "Error accepting connection"
+     * is not among them: after some starts, a node keeps logging that while its signer is connected. */
     [PHRASE_SIGNER_AWAY] = ANY_OF(
         "error with private validator", "failed to start private validator", "can't get pubkey",
         "failed to get private validator pubkey",
         "could not retrieve public key from private validator", "SignerListener: Ping timeout",
-        "SignerListener: Error accepting connection", "SignerListener: Accept failed",
         "exhausted all attempts to sign", "exhausted all attempts to get pubkey",
         "endpoint connection timed out", "endpoint read timed out", "endpoint write timed out",
         "endpoint is not connected", "remote signer timed out"),

@@ -222,6 +222,8 @@ static void each_exit_for_the_signer_needs_a_line_of_its_own(void **state)
     assert_true(vitals_is_signer_away(&agent->vitals));
     assert_false(is_exit_excused(""));
     assert_false(vitals_is_signer_away(&agent->vitals));
+    /* A node can log this while its signer is connected. */
+    assert_false(is_exit_excused("ERR SignerListener: Error accepting connection\n"));
     assert_false(is_exit_excused(NO_SIGNER "panic: nil pointer dereference\n"));
     assert_false(
         is_exit_excused(NO_SIGNER "INF SignerListener: Connected\nError: no such store\n"));
