@@ -133,7 +133,7 @@ static void take_event(struct vitals *vitals, const struct vitals_event *event)
         take_question_to_others(vitals);
         break;
     case VITALS_REPORT:
-        vitals_take_report(vitals, event->report.source, event->report.height, event->report.count);
+        vitals_take_report(vitals, event);
         break;
     default:
         vitals_take_news_of_run(vitals, event);

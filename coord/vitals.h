@@ -221,6 +221,9 @@ struct height_report {
     int64_t heard_ms;
     int64_t since_ms; /* when it reached this height */
     bool has_risen;   /* it got there by rising */
+    /* Most of those nodes were on their way to the next block when they last spoke. A connection
+     * that dies silently keeps showing that, so it confirms no halt. */
+    bool is_under_way;
 };
 
 /* A halt that strangers have confirmed. Only a new block ends it. It is stored. */

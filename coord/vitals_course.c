@@ -44,9 +44,11 @@ bool vitals_is_report_fresh(const struct vitals *vitals, enum vitals_source sour
     return vitals_is_recent(vitals, vitals->course.reports[source].heard_ms, REPORT_FRESH_MS);
 }
 
-void vitals_take_report(struct vitals *vitals, enum vitals_source source, uint64_t height,
-                        uint32_t count)
+void vitals_take_report(struct vitals *vitals, const struct vitals_event *event)
 {
+    const enum vitals_source source = event->report.source;
+    const uint64_t height = event->report.height;
+    const uint32_t count = event->report.count;
     assert(source < VITALS_REPORT_COUNT);
     struct height_report *report = &vitals->course.reports[source];
     const bool is_fresh = vitals_is_report_fresh(vitals, source);
@@ -61,6 +63,7 @@ void vitals_take_report(struct vitals *vitals, enum vitals_source source, uint64
         report->since_ms = vitals->now_ms;
     }
     report->heard_ms = vitals->now_ms;
+    report->is_under_way = event->report.is_under_way;
 }
 
 bool vitals_is_report_rising(const struct vitals *vitals, enum vitals_source source)
@@ -133,7 +136,7 @@ static struct halt_witness describe_witness(const struct vitals *vitals, enum vi
     const struct height_report *report = &vitals->course.reports[source];
     const uint64_t height = get_reported_block(vitals, source);
     const int64_t own_ms = vitals->run.height_ms;
-    if (!vitals_is_report_fresh(vitals, source))
+    if (!vitals_is_report_fresh(vitals, source) || report->is_under_way)
         return (struct halt_witness){};
     const bool is_level = height <= vitals_get_height(vitals) && own_ms != 0;
     const int64_t since_ms = is_level && own_ms < report->since_ms ? own_ms : report->since_ms;

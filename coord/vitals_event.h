@@ -111,6 +111,7 @@ struct vitals_event {
             enum vitals_source source;
             uint64_t height;
             uint32_t count;
+            bool is_under_way; /* as in struct height_report */
         } report;
     };
 };

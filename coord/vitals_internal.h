@@ -71,8 +71,7 @@ struct dated_block vitals_date_block(const struct vitals *vitals, struct dated_b
                                      bool is_new);
 /* Replaces `known` by a later block, and returns whether it did. */
 bool vitals_keep_later_block(struct dated_block *known, struct dated_block block);
-void vitals_take_report(struct vitals *vitals, enum vitals_source source, uint64_t height,
-                        uint32_t count);
+void vitals_take_report(struct vitals *vitals, const struct vitals_event *event);
 bool vitals_is_anyone_ahead(const struct vitals *vitals);
 void vitals_judge_course(struct vitals *vitals);
 

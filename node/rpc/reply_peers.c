@@ -69,6 +69,14 @@ uint64_t reply_read_peer_height(const json_t *peer)
                                                                                           : 0;
 }
 
+bool reply_is_peer_in_timed_step(const json_t *peer)
+{
+    enum { NEW_HEIGHT = 1, PROPOSE = 3 };
+    const json_t *round = json_object_get(json_object_get(peer, "peer_state"), "round_state");
+    const json_int_t step = json_integer_value(json_object_get(round, "step"));
+    return step == NEW_HEIGHT || step == PROPOSE;
+}
+
 static bool is_connected(const json_t *peer)
 {
     const char *state = json_string_value(json_object_get(peer, "state"));

@@ -24,6 +24,7 @@ struct outside_peer {
     uint64_t height;
     int64_t heard_ms;
     bool is_by_member;
+    bool is_in_timed_step;
 };
 
 struct writer_witnesses {

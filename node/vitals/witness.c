@@ -19,15 +19,16 @@
 #define FRESH_MS 15000 /* for so long the height of a peer counts */
 
 static void take_report(struct agent *agent, enum vitals_source source, uint64_t height,
-                        uint32_t count)
+                        uint32_t count, bool is_under_way)
 {
-    writer_take_event(
-        agent, (struct vitals_event){.kind = VITALS_REPORT, .report = {source, height, count}});
+    writer_take_event(agent,
+                      (struct vitals_event){.kind = VITALS_REPORT,
+                                            .report = {source, height, count, is_under_way}});
 }
 
 void witness_take_height(struct agent *agent, enum vitals_source source, uint64_t height)
 {
-    take_report(agent, source, height, 1);
+    take_report(agent, source, height, 1, false);
 }
 
 /* --- the operator's own nodes --- */
@@ -163,10 +164,10 @@ void witness_take_others(struct agent *agent)
 
 /* Sorts the heights, and passes on the one that more than half of them have reached. */
 static void take_majority_height(struct agent *agent, enum vitals_source source, uint64_t *heights,
-                                 uint32_t count)
+                                 uint32_t count, bool is_under_way)
 {
     qsort(heights, count, sizeof *heights, compare_uint64);
-    take_report(agent, source, count > 0 ? heights[(count - 1) / 2] : 0, count);
+    take_report(agent, source, count > 0 ? heights[(count - 1) / 2] : 0, count, is_under_way);
 }
 
 /* Returns whether the node's consensus has failed in its present run. It reads no more messages of
@@ -205,12 +206,14 @@ static void sum_up_outside_peers(struct agent *agent)
     struct writer_witnesses *all = &agent->writer.witnesses;
     uint64_t heights[WITNESS_PEERS_MAX];
     bool is_frozen = are_own_peers_frozen(agent);
-    uint32_t count = 0;
+    uint32_t count = 0, under_way = 0;
     for (const struct outside_peer *one = all->peers; one < all->peers + WITNESS_PEERS_MAX; one++)
         if (is_recent(one->heard_ms, FRESH_MS) && (one->is_by_member || !is_frozen) &&
-            !is_own_node(all, one->id))
+            !is_own_node(all, one->id)) {
             heights[count++] = one->height;
-    take_majority_height(agent, VITALS_OUTSIDE, heights, count);
+            under_way += one->is_in_timed_step;
+        }
+    take_majority_height(agent, VITALS_OUTSIDE, heights, count, 2 * under_way > count);
 }
 
 static void store_outside_peers(struct agent *agent, const json_t *dump, bool is_by_member)
@@ -223,7 +226,8 @@ static void store_outside_peers(struct agent *agent, const json_t *dump, bool is
         const struct outside_peer heard = {.id = *address ? hash_node_id(address) : index + 1,
                                            .height = reply_read_peer_height(peer),
                                            .heard_ms = zclock_mono(),
-                                           .is_by_member = is_by_member};
+                                           .is_by_member = is_by_member,
+                                           .is_in_timed_step = reply_is_peer_in_timed_step(peer)};
         /* Sei leaves the address of some inbound peers empty, and those can be the operator's
          * own. */
         bool is_nameless = !*address && json_object_get(peer, "node_address");
@@ -243,7 +247,7 @@ void witness_take_own_peers(struct agent *agent, const json_t *dump)
         if (count < HEIGHTS_MAX && reply_read_peer_height(peer) > 0)
             heights[count++] = reply_read_peer_height(peer);
     }
-    take_majority_height(agent, VITALS_PEERS, heights, count);
+    take_majority_height(agent, VITALS_PEERS, heights, count, false);
     if (!are_own_peers_frozen(agent))
         store_outside_peers(agent, dump, false);
     sum_up_outside_peers(agent);

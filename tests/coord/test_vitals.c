@@ -397,8 +397,8 @@ static void a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt(void **)
 static void report_rise_to(enum vitals_source source, uint64_t height)
 {
     for (uint64_t shown = height - 1; shown <= height; shown++)
-        vitals_world_pass_event(
-            &world, (struct vitals_event){.kind = VITALS_REPORT, .report = {source, shown, 1}});
+        vitals_world_pass_event(&world, (struct vitals_event){.kind = VITALS_REPORT,
+                                                              .report = {source, shown, 1, false}});
 }
 
 /* The own node is down, so a new agent knows no height of it. Peers report their next block. */
@@ -414,6 +414,23 @@ static void nodes_that_catch_up_to_a_halt_do_not_end_it(void **)
         assert_int_equal(list_findings(&world.vitals), OUTAGE | HALT);
         report_rise_to(source, world.chain_height + is_of_peers + 1);
         assert_int_equal(list_findings(&world.vitals), OUTAGE);
+    }
+}
+
+/* A node whose packets vanish keeps its peers for a minute, with what they have last said. */
+static void peers_on_their_way_to_a_block_confirm_no_halt(void **)
+{
+    for (int is_under_way = 0; is_under_way <= 1; is_under_way++) {
+        settle(VITALS_VALIDATOR, false);
+        for (int i = 0; i < 3; i++) {
+            vitals_world_play(&world, MOVE_WAIT);
+            vitals_world_play(&world, MOVE_SAME_BLOCK);
+        }
+        vitals_world_pass_event(
+            &world, (struct vitals_event){
+                        .kind = VITALS_REPORT,
+                        .report = {VITALS_OUTSIDE, world.chain_height + 1, 3, is_under_way}});
+        assert_int_equal(vitals_does_halt_stand(&world.vitals), !is_under_way);
     }
 }
 
@@ -664,6 +681,7 @@ int main(void)
         cmocka_unit_test(a_node_without_peers_is_level_with_no_one),
         cmocka_unit_test(a_vote_ends_an_outage_in_a_halt_and_a_block_ends_the_halt),
         cmocka_unit_test(nodes_that_catch_up_to_a_halt_do_not_end_it),
+        cmocka_unit_test(peers_on_their_way_to_a_block_confirm_no_halt),
         cmocka_unit_test(on_a_resting_chain_the_others_have_to_be_asked),
         cmocka_unit_test(on_a_resting_chain_a_sync_ends_no_outage),
         cmocka_unit_test(on_a_resting_chain_a_stall_ends_no_outage),

@@ -93,9 +93,9 @@ static void ask_others(struct vitals_world *world)
 {
     pass(world, (struct vitals_event){.kind = VITALS_OTHERS_ASKED});
     pass(world, (struct vitals_event){.kind = VITALS_REPORT,
-                                      .report = {VITALS_OTHERS, world->chain_height, 1}});
+                                      .report = {VITALS_OTHERS, world->chain_height, 1, false}});
     pass(world, (struct vitals_event){.kind = VITALS_REPORT,
-                                      .report = {VITALS_STRANGERS, world->chain_height, 1}});
+                                      .report = {VITALS_STRANGERS, world->chain_height, 1, false}});
 }
 
 static void restart_agent(struct vitals_world *world)

@@ -57,6 +57,15 @@ static void the_height_of_a_peer_is_read_in_both_forms(void **state)
     json_decref(peers);
 }
 
+static void a_peer_that_waits_for_votes_or_has_failed_is_in_no_timed_step(void **)
+{
+    for (int step = 1; step <= 8; step++) {
+        json_t *peer = json_pack("{s:{s:{s:i}}}", "peer_state", "round_state", "step", step);
+        assert_int_equal(reply_is_peer_in_timed_step(peer), step == 1 || step == 3);
+        json_decref(peer);
+    }
+}
+
 static void the_errors_of_sei_are_understood(void **state)
 {
     struct rpc_answer answer = {.outcome = RPC_REFUSED};
@@ -103,6 +112,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_spelling_of_a_peer_has_the_same_id),
         cmocka_unit_test(the_height_of_a_peer_is_read_in_both_forms),
+        cmocka_unit_test(a_peer_that_waits_for_votes_or_has_failed_is_in_no_timed_step),
         cmocka_unit_test(the_errors_of_sei_are_understood),
         cmocka_unit_test(a_fork_can_add_members_to_abci_info),
         cmocka_unit_test(the_evidence_of_a_block_can_be_a_plain_list),

@@ -39,7 +39,8 @@ void tell_failure(struct agent *agent, enum failure_kind kind, const char *text,
 void tell_standing_source(struct agent *agent, enum vitals_source source, uint64_t height,
                           int64_t for_ms)
 {
-    const struct vitals_event report = {.kind = VITALS_REPORT, .report = {source, height, 1}};
+    const struct vitals_event report = {.kind = VITALS_REPORT,
+                                        .report = {source, height, 1, false}};
     for (int64_t ago_ms = for_ms; ago_ms > 0; ago_ms -= ASKING_MS)
         pass_event(agent, ago_ms, report);
     tell_event(agent, report);

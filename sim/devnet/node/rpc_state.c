@@ -238,10 +238,12 @@ json_t *rpc_abci_query(struct rpc_call *call)
 
 /* --- /dump_consensus_state: on which heights this node and its peers work --- */
 
+/* A node that lacks a block waits for prevotes. The steps before that are not simulated. */
 static json_t *json_round_state(int64_t height, int32_t round)
 {
+    enum { PREVOTE = 4 };
     return json_pack("{s:o,s:i,s:i}", "height", rpc_json_number(height), "round", (int)round,
-                     "step", 1);
+                     "step", PREVOTE);
 }
 
 static json_t *json_peer_state(const struct devnet_dir *dir, uint32_t node, pid_t process)
