@@ -39,6 +39,16 @@ static bool await_evidence(struct agent *agent)
     return key_delays_start(&sight, now_ms - key->gate_since_ms, doubt_ms);
 }
 
+/* A stall lets the wait begin again, but must not erase what it has shown. If the key has signed
+ * beyond the first wait, the stall has hidden the second, and that counts against the start. */
+static void judge_interrupted_wait(struct agent *agent)
+{
+    const struct key_sight sight = guard_get_key_sight(agent);
+    if (measure_doubt_ms(agent, &sight) >= 0 &&
+        sight.signed_ms - agent->guard.key.gate_since_ms > KEY_FIRST_WAIT_MS)
+        key_bar_starts(agent);
+}
+
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
 {
     struct guard_key *key = &agent->guard.key;
@@ -50,6 +60,9 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
     bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
                          !stall_has_come_since(key->gate_asked_ms) &&
                          (start_is_allowed(before) || start_is_delayed(before));
+    if (key->gate_since_ms != 0 && before == START_NOT_BEFORE_EVIDENCE &&
+        stall_has_come_since(key->gate_asked_ms) && !key_is_node_current(agent))
+        judge_interrupted_wait(agent);
     if (!is_same_start)
         key->gate_since_ms = now_ms;
     key->gate_asked_ms = now_ms;
