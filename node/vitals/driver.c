@@ -79,7 +79,8 @@ void writer_take_step(struct agent *agent, enum coord_step_kind step, bool ok, i
         !runtime_sees_node(agent->runtime))
         take_exit(agent, VITALS_EXIT_EXPECTED);
     writer_follow_driver(agent);
-    if (ok && is_start)
+    /* The driver `none` only asks the operator, who has no reason to be there outside of work. */
+    if (ok && is_start && (can_act || !agent->writer.is_left_alone))
         take_successful_start(agent, step, began_ms);
     else if (ok && step == STEP_STOP && can_act)
         writer_take_event(agent, (struct vitals_event){.kind = VITALS_STOP});
