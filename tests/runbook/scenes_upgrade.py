@@ -7,6 +7,7 @@ import shutil
 import signal
 import time
 from collections.abc import Iterable
+from typing import Any
 
 from tests.runbook.scenes_care import gossiping, start_devnet_with_clock
 from tests.runbook.world import QUICK, Acts, World, scene
@@ -349,6 +350,11 @@ def other_genesis(world: World) -> Acts:
     return {"compare the exports": fix_export_and_retry}
 
 
+def has_finished_fork(status: dict[str, Any]) -> bool:
+    """Status has the new chain's id from its first block on, long before the fork is final."""
+    return status.get("chain_id") == "next-1" and bool(status.get("signing"))
+
+
 @scene("missed-fork", limit_s=600)
 def away_over_a_fork(world: World) -> Acts:
     """The host is off from before the halt until the other agents have finished the fork."""
@@ -361,7 +367,7 @@ def away_over_a_fork(world: World) -> Acts:
     world.signal(0, signal.SIGKILL)
     for number in range(1, net.count):
         poll(
-            lambda number=number: world.status(number).get("chain_id") == "next-1",
+            lambda number=number: has_finished_fork(world.status(number)),
             "the others have finished",
             900,
             1,
@@ -481,27 +487,21 @@ def agree_on_height(world: World, blocks: int) -> None:
     assert done.returncode == 0, done.stderr
 
 
-@scene("arming-late", "arming-in-doubt")
+@scene("arming-in-doubt", informs=True)
 def held_before_height(world: World) -> None:
-    """The agent is on hold, so the restart that arms the node cannot come."""
+    """The agent is on hold, so it is going to arm the node without a turn."""
     world.devnet()
     world.ready(0, world.in_its_hands(0, GOOD))
     world.run(0, "stagger hold")
     agree_on_height(world, 100_000)
 
 
-@scene("arming-late", "arming-in-doubt", chains=("dcl", "cosmos"))
-def closed_until_height(world: World) -> None:
-    """The hours for turns begin after the height, so only a restart without a turn arms the node in
-    time."""
-    hour = time.gmtime().tm_hour
+@scene("arming-late", "arming-in-doubt", chains=("dcl",))
+def paused_before_height(world: World) -> None:
+    """A maintenance has left the node running, and forbids the restart that arms it."""
     world.devnet()
-    world.ready(
-        0,
-        world.in_its_hands(
-            0, GOOD, limits__hours=f"{(hour + 6) % 24:02}:00-{(hour + 7) % 24:02}:00"
-        ),
-    )
+    world.ready(0, world.in_its_hands(0, GOOD))
+    world.run(0, "stagger pause --reason work --expected 10m --wait")
     agree_on_height(world, 3000)
 
 
