@@ -324,6 +324,8 @@ class History:
     versions: dict[str, Version] = field(default_factory=dict)
     # what `--to` takes, and the version that it last stood for
     targets: dict[str, str] = field(default_factory=dict)
+    # the versions that came only as an image, to a container that starts its binary from a volume
+    only_pulled: set[str] = field(default_factory=set)
     runs: list[Run] = field(default_factory=list)
     blocks: list[Block] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)

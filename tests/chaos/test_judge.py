@@ -387,6 +387,16 @@ def test_request_does_not_vanish(history, line, end, kind):
     assert list_kinds(history, "requests-end") == []
 
 
+def test_an_image_without_the_binary_is_installed_by_a_start_of_the_old_one(history):
+    history.only_pulled = {PATCH.name}
+    type_command(history, 600, f"reboot --to {PATCH.name}")
+    assert list_kinds(history, "requests-end") != []
+    start_node(history, 605, OLD)
+    assert list_kinds(history, "requests-end") == []
+    history.only_pulled = set()
+    assert list_kinds(history, "requests-end") != []
+
+
 @pytest.mark.parametrize(("stalled_until", "is_fair"), [(605, True), (595, False)])
 def test_an_upgrade_replaces_a_request_that_has_come_in_the_same_stall(
     history, stalled_until, is_fair

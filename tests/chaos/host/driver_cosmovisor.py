@@ -57,6 +57,8 @@ class CosmovisorDriver(DockerDriver):
         else he only pulls an image."""
         if version.name == UPGRADE_NAME and not self.nodes.network.sdk:
             self.put_on_volume(version)
+        else:
+            self.recorder.history.only_pulled.add(version.name)
         return super().stage(version)
 
     def find_binary(self) -> Path:

@@ -157,7 +157,7 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
     is_done = any(
         since <= run.at <= until
         and run.by != Actor.OPERATOR
-        and request.target in ("", run.version.name)
+        and request.target in ("", run.version.name, *history.only_pulled)
         for run in history.runs
     )
     has_failed = any(
