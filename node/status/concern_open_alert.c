@@ -53,10 +53,20 @@ static void insert_warning(const struct agent *agent, struct problem problem,
     all->list[at] = warning;
 }
 
+/* Returns whether a warning about past misses explains the page. The time for which a relapse keeps
+ * it open begins only after that warning. */
+static bool are_past_misses_shown(const struct concerns *all)
+{
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->list[i].problem.code == PROBLEM_SIGNS_AGAIN)
+            return true;
+    return false;
+}
+
 void concerns_show_open_page(const struct agent *agent, struct concerns *all)
 {
     const struct reported_concern *page = concerns_find_open_page(agent);
-    if (!page)
+    if (!page || are_past_misses_shown(all))
         return;
     const struct reported_concern *kept = open_alerts_find_kept(agent->open_alerts);
     if (kept && !reported_shows_outage(all))
