@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import socket
+import subprocess
 import time
 from typing import Any
 
@@ -122,6 +123,37 @@ class SlowStart(Case):
         )
 
 
+class WithoutDriver(Case):
+    """The driver `none` can only ask the operator for a start."""
+
+    def setUp(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        self.node = subprocess.Popen(
+            [self.home / "cosmovisor/genesis/bin/node", "start", "--home", self.home],
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
+        self.others.append(self.node)
+        self.agent = self.start_agent({"runtime.driver": "none", "process.args": None})
+        wait_for_status(self.agent, lambda status: status.get("signing"), "it signs")
+
+    def test_a_node_that_has_died_is_not_called_starting(self) -> None:
+        self.node.kill()
+        for status in watch_status(self.agent, 20):
+            self.assertNotIn("node-starting", list_codes(status))
+        self.assertEqual(self.agent.status()["node"]["stage"], "exited")
+
+    def test_one_that_is_due_after_a_maintenance_is(self) -> None:
+        type_line(self.agent, "stagger pause --reason work --force")
+        wait_for_status(self.agent, lambda status: status["state"] == "OFFLINE", "it has begun", 30)
+        self.node.kill()
+        time.sleep(10)
+        type_line(self.agent, "stagger unpause --force")
+        wait_for_status(
+            self.agent, lambda status: status["node"]["stage"] == "opening", "a run begins", 30
+        )
+
+
 class Outage(Case):
     def setUp(self) -> None:
         self.start_network("cosmos", "--signed-blocks-window", "10000")
@@ -217,6 +249,30 @@ class Outage(Case):
             self.assertIn("key-changed", list_codes(status))
         del proxy.changes["status"]
         wait_for_status(agent, lambda status: not status["concerns"], "its key is back")
+
+
+class Relapse(Case):
+    def freeze_node(self) -> None:
+        node = self.net.pid(0)
+        os.kill(node, signal.SIGSTOP)
+        time.sleep(70)
+        os.kill(node, signal.SIGCONT)
+
+    def test_its_countdown_shows_once_the_misses_are_past(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        agent = self.start_agent()
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+        self.freeze_node()
+        wait_for_status(agent, lambda status: status["verdict"]["word"] == "OK", "it is over")
+        time.sleep(15)
+        self.freeze_node()
+        wait_for_code(agent, "signs-again")
+        self.assertEqual(list_codes(agent.status()), ["signs-again"])
+        status = wait_for_status(
+            agent, lambda status: "signs-again" not in list_codes(status), "the misses are past"
+        )
+        self.assertEqual(list_codes(status), ["alert-open"])
+        self.assertIn("(10m left)", status["concerns"][0]["text"])
 
 
 class FirstBack(halts.AtHeight):
