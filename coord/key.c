@@ -57,6 +57,13 @@ bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms)
     return sight->is_signing_now && sight->signed_ms - since_ms > 2 * KEY_FIRST_WAIT_MS;
 }
 
+/* A stall hides when signatures have come, and the chain can have halted since. So their own times
+ * decide: one from beyond the first wait counts against the start, however late it was read. */
+bool key_has_signed_through_stall(const struct key_sight *sight, struct instant since)
+{
+    return instant_since(sight->signed_time, since) > KEY_FIRST_WAIT_MS;
+}
+
 /* Force stands in for evidence that cannot be had, and never overrules evidence. So it counts
  * only if no new blocks are seen after every source has answered or failed. The operator can be
  * wrong about having stopped the spare; waiting for quiet blocks costs a few signatures, and his

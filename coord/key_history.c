@@ -54,13 +54,18 @@ bool key_knows_state(const struct key_history *history)
 
 /* A clock that is behind the chain's would make the node's last signatures look later than its
  * exit. */
-struct instant key_find_idle_since(const struct key_history *history)
+struct instant key_date_moment(const struct key_history *history, int64_t at_ms)
 {
     int64_t offset_ms = get_clock_offset_ms(&history->latest);
-    int64_t since_ms = history->idle_since_ms != 0 ? history->idle_since_ms : history->latest.at_ms;
     if (history->has_chain_offset && history->chain_offset_ms > offset_ms)
         offset_ms = history->chain_offset_ms;
-    return (struct instant){since_ms + offset_ms + IDLE_MARGIN_MS};
+    return (struct instant){at_ms + offset_ms};
+}
+
+struct instant key_find_idle_since(const struct key_history *history)
+{
+    int64_t since_ms = history->idle_since_ms != 0 ? history->idle_since_ms : history->latest.at_ms;
+    return key_date_moment(history, since_ms + IDLE_MARGIN_MS);
 }
 
 static bool is_judged(const struct key_history *history, const struct key_vote *vote)

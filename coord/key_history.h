@@ -142,6 +142,9 @@ uint64_t key_find_covered_height(const struct key_history *history);
 /* Returns the height from which old blocks have to be searched for the previous agent's note; 0 if
  * it has left none, or the time for that is over. The note holds whatever the file shows now. */
 uint64_t key_find_noted_height(const struct key_history *history, int64_t now_ms);
+/* Returns the latest time that a signature can bear which was made at this moment of the clock that
+ * never steps. */
+struct instant key_date_moment(const struct key_history *history, int64_t at_ms);
 /* Returns the time after which a node that is down or syncing cannot have signed. */
 struct instant key_find_idle_since(const struct key_history *history);
 

@@ -598,6 +598,8 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
         sight.has_twin |= seen->is_twin;
         if (seen->signed_ms > sight.signed_ms)
             sight.signed_ms = seen->signed_ms;
+        if (seen->signed_time.ms > sight.signed_time.ms)
+            sight.signed_time = seen->signed_time;
         if (!seen->has_answered || !source_is_witness(&all, i))
             continue;
         add_witness(source, foreign_at, &sight);

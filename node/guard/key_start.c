@@ -23,6 +23,17 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
                                           : key_measure_doubt_ms(sight, key->gate_since_ms, now_ms);
 }
 
+/* Returns whether a stall has let the wait begin again, and the key has signed on during the earlier
+ * one. A node that was at the chain's head in that time can have signed by itself. */
+static bool has_signed_through_stall(const struct agent *agent, const struct key_sight *sight)
+{
+    const struct guard_key *key = &agent->guard.key;
+    int64_t since_ms = key->current_ms > key->gate_first_ms ? key->current_ms : key->gate_first_ms;
+    return key->gate_first_ms != key->gate_since_ms && !agent_node_is_upgrading(agent) &&
+           !key_knows_state(&key->history) &&
+           key_has_signed_through_stall(sight, key_date_moment(&key->history, since_ms));
+}
+
 /* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps
  * signing in that time. */
 static bool await_evidence(struct agent *agent)
@@ -34,19 +45,10 @@ static bool await_evidence(struct agent *agent)
     key_ask_sources(agent);
     const struct key_sight sight = guard_get_key_sight(agent);
     int64_t doubt_ms = measure_doubt_ms(agent, &sight);
-    if (doubt_ms >= 0 && key_keeps_signing(&sight, key->gate_since_ms))
+    if ((doubt_ms >= 0 && key_keeps_signing(&sight, key->gate_since_ms)) ||
+        has_signed_through_stall(agent, &sight))
         key_bar_starts(agent);
     return key_delays_start(&sight, now_ms - key->gate_since_ms, doubt_ms);
-}
-
-/* A stall lets the wait begin again, but must not erase what it has shown. If the key has signed
- * beyond the first wait, the stall has hidden the second, and that counts against the start. */
-static void judge_interrupted_wait(struct agent *agent)
-{
-    const struct key_sight sight = guard_get_key_sight(agent);
-    if (measure_doubt_ms(agent, &sight) >= 0 &&
-        sight.signed_ms - agent->guard.key.gate_since_ms > KEY_FIRST_WAIT_MS)
-        key_bar_starts(agent);
 }
 
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
@@ -60,11 +62,12 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
     bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
                          !stall_has_come_since(key->gate_asked_ms) &&
                          (start_is_allowed(before) || start_is_delayed(before));
-    if (key->gate_since_ms != 0 && before == START_NOT_BEFORE_EVIDENCE &&
-        stall_has_come_since(key->gate_asked_ms) && !key_is_node_current(agent))
-        judge_interrupted_wait(agent);
+    bool is_resumed = key->gate_since_ms != 0 && before == START_NOT_BEFORE_EVIDENCE &&
+                      stall_has_come_since(key->gate_asked_ms);
     if (!is_same_start)
         key->gate_since_ms = now_ms;
+    if (!is_same_start && !is_resumed)
+        key->gate_first_ms = now_ms;
     key->gate_asked_ms = now_ms;
     if (key->is_local && !guard_awaits_key_release(agent) && !key_is_node_current(agent)) {
         if (!is_same_start)

@@ -563,6 +563,22 @@ class Commands(SupervisedCase):
         self.assertEqual(self.agent.command("unpause")[0], 0)
         self.await_signing()
 
+    def test_so_does_one_that_has_signed_in_a_stall_before_a_halt(self):
+        self.agent.kill()
+        self.net.node("stop", 0)
+        self.spare.start()
+        self.agent.write(process__home=None, process__backups=None, command__health="false")
+        self.agent.start()
+        time.sleep(8)  # within the first wait
+        self.agent.process.send_signal(signal.SIGSTOP)
+        time.sleep(45)
+        self.net.node("stop", 3)
+        self.spare.stop()
+        time.sleep(60)  # until the last block is old
+        self.agent.process.send_signal(signal.SIGCONT)
+        self.await_alarm("while its node seemed to be down")
+        self.assertFalse(self.net.pid(0), self.agent.tail())
+
     def test_a_node_that_an_installation_starts_is_stopped_during_it(self):
         began, ends = self.net.home / "began", self.net.home / "ends"
         self.world.change(
