@@ -74,7 +74,8 @@ bool reply_is_peer_in_timed_step(const json_t *peer)
     enum { NEW_HEIGHT = 1, PROPOSE = 3 };
     const json_t *round = json_object_get(json_object_get(peer, "peer_state"), "round_state");
     const json_int_t step = json_integer_value(json_object_get(round, "step"));
-    return step == NEW_HEIGHT || step == PROPOSE;
+    const bool is_first_round = json_integer_value(json_object_get(round, "round")) == 0;
+    return step == NEW_HEIGHT || (step == PROPOSE && is_first_round);
 }
 
 static bool is_connected(const json_t *peer)

@@ -22,7 +22,8 @@ struct peer_id reply_parse_peer_id(const char *address);
 uint64_t reply_read_peer_height(const json_t *peer);
 
 /* Returns whether that peer's last word was a step that ends by a timer: the pause after a block, or
- * the wait for a proposal. In a halt a peer then waits for votes, and says so. */
+ * the wait for the first proposal. In a halt a peer then waits for votes, or goes through further
+ * rounds, and says so. */
 bool reply_is_peer_in_timed_step(const json_t *peer);
 
 #endif

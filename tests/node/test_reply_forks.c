@@ -64,6 +64,10 @@ static void a_peer_that_waits_for_votes_or_has_failed_is_in_no_timed_step(void *
         assert_int_equal(reply_is_peer_in_timed_step(peer), step == 1 || step == 3);
         json_decref(peer);
     }
+    /* Rounds keep turning in a halt whose proposals are rejected. */
+    json_auto_t *later =
+        json_pack("{s:{s:{s:i, s:i}}}", "peer_state", "round_state", "round", 1, "step", 3);
+    assert_false(reply_is_peer_in_timed_step(later));
 }
 
 static void the_errors_of_sei_are_understood(void **state)
