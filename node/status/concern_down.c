@@ -95,9 +95,11 @@ static bool is_silent_for_too_long(const struct agent *agent)
     int64_t down_ms = vitals_get_limit_ms(&agent->vitals, VITALS_DOWN_LIMIT);
     if (agent->vitals.run.answers || agent->vitals.unanswered_ms == 0)
         return false;
-    if (agent_is_follower(agent)) /* no signature shows that it works without its RPC */
+    const bool is_between_turns = coord_between_turns(agent->core.memory.state);
+    const bool is_put_out = agent->vitals.facts.role == VITALS_OUT_OF_SET && is_between_turns;
+    if (agent_is_follower(agent) || is_put_out) /* no signature shows that it works without RPC */
         return vitals_measure_unanswered_ms(&agent->vitals) >=
-               (coord_between_turns(agent->core.memory.state) ? down_ms : retries_ms);
+               (is_between_turns ? down_ms : retries_ms);
     bool would_misses_show = !agent_may_idle(agent) || guard_is_node_loading(agent);
     if (missed == 0 && ((can_runtime_see_node(agent) && would_misses_show) ||
                         vitals_signs_without_rpc(&agent->vitals)))

@@ -173,9 +173,10 @@ static void check_node_lag(const struct agent *agent, const struct vitals_answer
     bool fresh = zclock_mono() - agent->vitals.run.answered_ms <
                  HALTED_MS; /* what it told before is outdated */
     /* A node that gains on the chain takes its blocks in bursts, and one that has just gone back
-     * has had no time to. */
-    int64_t moved_ms = agent->vitals.run.height_ms;
-    bool has_risen = vitals_is_node_rising(&agent->vitals) || is_recent(moved_ms, BURST_GAP_MS);
+     * has had no time to. Only an answer shows that it stands: one that is frozen gives none. */
+    const struct vitals_run *run = &agent->vitals.run;
+    bool has_risen =
+        vitals_is_node_rising(&agent->vitals) || run->answered_ms - run->height_ms < BURST_GAP_MS;
     bool rests = is_unseen ? vitals_is_node_stalled(&agent->vitals) : !has_risen;
     bool is_syncing = own->is_catching_up && !vitals_is_sync_stalled(&agent->vitals);
     bool lags = fresh && !is_syncing && rests && own->block.height + most < head;

@@ -251,6 +251,32 @@ class Outage(Case):
         wait_for_status(agent, lambda status: not status["concerns"], "its key is back")
 
 
+class Freeze(Case):
+    def test_a_critical_verdict_lasts_when_the_open_question_times_out(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        agent = self.start_agent()
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+        os.kill(self.net.pid(0), signal.SIGSTOP)
+        self.addCleanup(os.kill, self.net.pid(0), signal.SIGCONT)
+        is_critical = []
+        for _ in range(100):
+            time.sleep(0.2)
+            is_critical.append(agent.status()["verdict"]["word"] == "CRITICAL")
+        self.assertEqual((is_critical, is_critical[-1]), (sorted(is_critical), True))
+
+    def test_it_is_named_next_to_the_jail(self) -> None:
+        self.start_network("cosmos", "--signed-blocks-window", "10000")
+        agent = self.start_agent({"limits.retry": None})
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+        self.net.hand("node", "jail", "0")
+        wait_for_code(agent, "jailed")
+        time.sleep(70)  # until the node's start is over
+        os.kill(self.net.pid(0), signal.SIGSTOP)
+        self.addCleanup(os.kill, self.net.pid(0), signal.SIGCONT)
+        time.sleep(40)
+        self.assertEqual(list_codes(agent.status()), ["node-hangs", "jailed"])
+
+
 class Relapse(Case):
     def freeze_node(self) -> None:
         node = self.net.pid(0)
