@@ -390,6 +390,7 @@ def test_request_does_not_vanish(history, line, end, kind):
 def test_an_image_without_the_binary_is_installed_by_a_start_of_the_old_one(history):
     history.only_pulled = {PATCH.name}
     type_command(history, 600, f"reboot --to {PATCH.name}")
+    start_node(history, 603, OLD, by=Actor.SUPERVISOR)
     assert list_kinds(history, "requests-end") != []
     start_node(history, 605, OLD)
     assert list_kinds(history, "requests-end") == []
@@ -405,6 +406,15 @@ def test_an_upgrade_replaces_a_request_that_has_come_in_the_same_stall(
     history.events = [(590, Event.UPGRADE_HEIGHT_REACHED)]
     type_command(history, 600, "reboot")
     assert (list_kinds(history, "requests-end") == []) == is_fair
+
+
+def test_a_patch_that_an_upgrade_replaces_in_a_stall_has_to_be_told(history):
+    history.stalls = [Period(560, 605)]
+    history.events = [(590, Event.UPGRADE_HEIGHT_REACHED)]
+    type_command(history, 600, f"reboot --to {PATCH.name}")
+    assert list_kinds(history, "requests-end") != []
+    history.lines = [(606, "agent", f"request it again: `stagger reboot --to {PATCH.name}`")]
+    assert list_kinds(history, "requests-end") == []
 
 
 @pytest.mark.parametrize("has_voted", [False, True])
@@ -820,5 +830,7 @@ def test_only_a_slow_chain_that_no_one_shows_undoes_a_patch_behind_a_proxy(
 def test_a_line_about_a_block_is_judged_at_that_block(history, named, is_true):
     change_blocks(history, 600, signed=False)
     history.lines = [(750, "agent", f"{named}done, signing again")]
+    assert any("signing again" in kind for kind in list_kinds(history, "true-status"))
+    history.stalls = [Period(500, 749)]
     has_false_line = any("signing again" in kind for kind in list_kinds(history, "true-status"))
     assert has_false_line != is_true

@@ -157,7 +157,10 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
     is_done = any(
         since <= run.at <= until
         and run.by != Actor.OPERATOR
-        and request.target in ("", run.version.name, *history.only_pulled)
+        and (
+            request.target in ("", run.version.name)
+            or (request.target in history.only_pulled and run.by == Actor.STAGGER)
+        )
         for run in history.runs
     )
     has_failed = any(
@@ -176,16 +179,22 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
         run.version.name == request.target for run in history.runs if run.at <= since < run.ended_at
     )
     is_stopping = any(since <= run.asked_to_stop_at <= until < run.ended_at for run in history.runs)
-    # A stalled agent gets the request and the upgrade's height at the same moment.
+    # A stalled agent gets the request and the upgrade's height at the same moment. The upgrade
+    # restarts the node, and the agent has to say how a patch is requested again.
+    agent_lines = [(at, text) for at, who, text in history.lines if who == "agent"]
     heard_since = min([since, *(s.since for s in history.stalls if s.since <= since <= s.until)])
+    is_overtaken = history.count_events(heard_since, since, Event.UPGRADE_HEIGHT_REACHED) and (
+        not request.target
+        or any(at >= since and f"--to {request.target}" in text for at, text in agent_lines)
+    )
     return bool(
         is_done
         or is_stopping
         or has_failed
         or others
         or was_installed
-        or history.count_events(heard_since, until, Event.UPGRADE_HEIGHT_REACHED)
-        or history.count_events(since, until, *WORK_BY_HAND)
+        or is_overtaken
+        or history.count_events(since, until, Event.UPGRADE_HEIGHT_REACHED, *WORK_BY_HAND)
     )
 
 

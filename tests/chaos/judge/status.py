@@ -185,10 +185,14 @@ def has_signed_lately(history: History, at: float) -> bool:
 
 def date_line(history: History, at: float, text: str) -> float:
     """Returns the time of which a line of the log speaks. That of the core begins with its block,
-    which an agent can read late."""
+    which an agent reads late if it has stalled or was away."""
     named = re.search(r"\bblock (\d+): ", text)
     made = [b.at for b in history.find_blocks(0, at) if named and b.height == int(named[1])]
-    return made[-1] if made else at
+    if not made:
+        return at
+    was_away = history.find_agent_start(at) > made[-1]
+    has_stalled = any(stall.overlaps(made[-1], at) for stall in history.stalls)
+    return made[-1] if was_away or has_stalled else at
 
 
 def list_false_all_clears(history: History) -> Violations:
