@@ -155,13 +155,25 @@ static const char *write_amount(int64_t amount, int64_t total, char text[AMOUNT_
     return text;
 }
 
+static int64_t round_tenths_up(int64_t amount, int64_t total)
+{
+    int64_t unit = total > INT64_MAX / 2000 ? 2000 : 1;
+    return (amount / unit * 1000 + total / unit - 1) / (total / unit);
+}
+
 /* Does the same for what a block needs, but rounded up, since 66.6 % is too little. */
 static const char *write_needed(int64_t needed, int64_t total, char text[AMOUNT_MAX])
 {
-    if (total <= 0)
-        return write_amount(needed, total, text);
-    int64_t unit = total > INT64_MAX / 2000 ? 2000 : 1;
-    return write_amount((needed / unit * 1000 + total / unit - 1) / (total / unit), 1000, text);
+    return total > 0 ? write_amount(round_tenths_up(needed, total), 1000, text)
+                     : write_amount(needed, total, text);
+}
+
+/* Writes the share that is ready. One that is just enough is not rounded to less than is needed. */
+static const char *write_ready(int64_t ready, int64_t needed, int64_t total, char text[AMOUNT_MAX])
+{
+    bool is_just_enough = total > 0 && ready >= needed &&
+                          round_tenths_up(ready, total) == round_tenths_up(needed, total);
+    return is_just_enough ? write_needed(needed, total, text) : write_amount(ready, total, text);
 }
 
 const char *outlook_describe_count(const struct outlook_tally *tally, char text[OUTLOOK_TEXT_MAX])
@@ -176,7 +188,7 @@ const char *outlook_describe_count(const struct outlook_tally *tally, char text[
     int64_t spare = (is_by_power ? outlook.ready : ready) - needed;
     if (is_by_power)
         snprintf(power, sizeof power, ", with %s of the voting power",
-                 write_amount(outlook.ready, total, amount));
+                 write_ready(outlook.ready, needed, total, amount));
     if (spare > 0)
         snprintf(margin, sizeof margin, "%s to spare", write_amount(spare, total, amount));
     else if (spare < 0)

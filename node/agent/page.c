@@ -245,15 +245,17 @@ static json_t *make_network_json(struct agent *agent)
     return network;
 }
 
-/* Returns whether a block is due that no node can show, so that the latest one says nothing about
- * now. The chain can still be making them. */
+/* Returns whether no node can show the chain's latest block, so that the one which the agent has
+ * says nothing about now. The members of a group tell only their heights, and a node that is
+ * catching up shows old blocks. */
 static bool is_without_source(const struct vitals *vitals)
 {
     const struct vitals_facts *facts = &vitals->facts;
-    bool has_other_node = vitals_is_report_fresh(vitals, VITALS_OTHERS) ||
-                          vitals_is_report_fresh(vitals, VITALS_MEMBERS);
-    bool is_block_due = vitals->now_ms - facts->feed.seen_ms > facts->pace.usual_ms + LATE_BLOCK_MS;
-    return !vitals->run.answers && !has_other_node && is_block_due;
+    if (vitals_is_report_fresh(vitals, VITALS_OTHERS))
+        return false;
+    if (vitals->run.answers)
+        return vitals->run.answer.is_catching_up;
+    return vitals->now_ms - facts->feed.seen_ms > facts->pace.usual_ms + LATE_BLOCK_MS;
 }
 
 bool agent_page_are_blocks_old(const struct agent *agent)

@@ -288,7 +288,7 @@ static void check_validator_count(const struct agent *agent, const struct draw *
     if (draw->reference_count < agent->charter.min_validators) {
         problem.code = PROBLEM_FEW_VALIDATORS;
         problem_explain(&problem,
-                        "the network has %u validators and needs %" PRIu64 " (min_validators), "
+                        "the network has %u validators and needs %" PRIu64 ", which is "
                         "KIP_54's low-validator state: none can pause until others join",
                         draw->reference_count, agent->charter.min_validators);
         concern_add(agent, all, MESSAGE_WARNING, problem);

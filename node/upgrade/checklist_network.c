@@ -93,7 +93,8 @@ struct stage {
 };
 
 /* Once the chain has halted, "ready" also counts hosts that still wait for their confirmation. A
- * host that is stuck where all others have passed would hide that they wait for it. */
+ * host that is stuck where all others have passed would hide that they wait for it, and a node that
+ * was started can have exited since. */
 static struct stage find_next_stage(const struct checklist_facts *facts)
 {
     const struct report_power *power = &facts->upgrade->ladder.power;
@@ -110,7 +111,8 @@ static struct stage find_next_stage(const struct checklist_facts *facts)
         stage = (struct stage){.power = power->launched, .phrase = "have started their node"};
     else if (state == LADDER_ENROLLED)
         stage = after_start;
-    return facts->is_stuck && stage.power >= power->needed ? after_start : stage;
+    const bool awaits_blocks = facts->is_stuck || state == LADDER_LAUNCHED;
+    return awaits_blocks && stage.power >= power->needed ? after_start : stage;
 }
 
 /* Adds how far the other agents are, once there is no answer any more. */

@@ -6,9 +6,12 @@ import re
 import subprocess
 from collections.abc import Iterator
 from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
 
 import pytest
 
+from tests.support.agent_case import Proxy
 from tests.support.browser import Browser, find_chromium
 from tests.support.net import STAGGER, Devnet, claim_ports, poll
 from tests.support.views import read_page_state, run_fleet
@@ -20,22 +23,35 @@ READ_CARDS = """Object.fromEntries([...document.querySelectorAll('#cards>div')].
     [card.firstChild.textContent, card.lastChild.firstChild.textContent]))"""
 
 
+def start_agent(stack: ExitStack, folder: Path, node: str, more: str = "") -> str:
+    """Returns the address of its page."""
+    url, settings = f"http://127.0.0.1:{claim_ports()}", folder.with_suffix(".conf")
+    settings.write_text(
+        f"[chain]\nkind = cosmos\nnode = {node}\n[agent]\ndir = {folder}\n"
+        f"[web]\nlisten = {url.removeprefix('http://')}\n{more}"
+    )
+    agent = stack.enter_context(
+        subprocess.Popen([STAGGER, "run", "--config", settings], stdin=subprocess.DEVNULL)
+    )
+    stack.callback(agent.terminate)
+    poll(lambda: read_page_state(url), "the agent listens", PATIENCE_S)
+    return url
+
+
+def await_source(url: str, has_one: bool) -> dict[str, Any]:
+    def read_if_so() -> dict[str, Any] | None:
+        state = read_page_state(url)
+        return state if state.get("head") and state.get("no_source", False) != has_one else None
+
+    return dict(poll(read_if_so, f"whether it has a source is {has_one}", PATIENCE_S, 0.5))
+
+
 class Scene:
     def __init__(self, stack: ExitStack) -> None:
         self.net = net = stack.enter_context(
             Devnet("cosmos", 7, "--block-time", "1s", "--signed-blocks-window", 10000)
         )
-        self.url = f"http://127.0.0.1:{claim_ports()}"
-        settings = net.home / "agent.conf"
-        settings.write_text(
-            f"[chain]\nkind = cosmos\nnode = {net.urls[0]}\n[agent]\ndir = {net.home / 'agent'}\n"
-            f"[web]\nlisten = {self.url.removeprefix('http://')}\n"
-        )
-        agent = stack.enter_context(
-            subprocess.Popen([STAGGER, "run", "--config", settings], stdin=subprocess.DEVNULL)
-        )
-        stack.callback(agent.terminate)
-        poll(lambda: read_page_state(self.url), "the agent listens", PATIENCE_S)
+        self.url = start_agent(stack, net.home / "agent", net.urls[0])
         self.browser = stack.enter_context(Browser())
         self.browser.open(self.url)
 
@@ -95,3 +111,26 @@ def test_an_own_outage_is_not_known_and_then_in_the_chart(scene: Scene) -> None:
     fresh = read_page_state(scene.url)["day"].values()
     assert [point for point in fresh if point[0] < kept[-1][0]] == kept[:-1]
     assert any(live < members or unseen_s for _, live, _, members, _, unseen_s in kept[-60:])
+
+
+def test_the_blocks_of_a_node_that_is_catching_up_are_old(scene: Scene) -> None:
+    with ExitStack() as stack:
+        node = stack.enter_context(Proxy(scene.net.urls[1], {}))
+        url = start_agent(stack, scene.net.home / "behind", node.here)
+        await_source(url, True)
+        node.changes["status"] = lambda _, status: (
+            status | {"sync_info": status["sync_info"] | {"catching_up": True}}
+        )
+        await_source(url, False)
+        del node.changes["status"]
+        await_source(url, True)
+
+
+def test_the_members_of_a_group_show_no_blocks(scene: Scene) -> None:
+    with ExitStack() as stack:
+        group = f"[group]\nmembers = {', '.join(scene.net.urls[4:7])}\n"
+        url = start_agent(stack, scene.net.home / "member", scene.net.urls[4], group)
+        await_source(url, True)
+        scene.net.node("kill", 4)
+        stack.callback(scene.net.node, "start", 4)
+        assert not await_source(url, False)["still"]

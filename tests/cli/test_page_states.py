@@ -333,6 +333,9 @@ class Page(unittest.TestCase):
         state["head"] |= {"power": True, "live": 3 * 10**6, "members": 3 * 10**6}
         state["head"] |= {"floor": 2 * 10**6 + 1, "budget": 0}
         self.assertRegex(self.show(state), r"must stay live\s+66.7 %")
+        for live, shown in ((2 * 10**6 + 1, "66.7"), (2 * 10**6, "66.6")):
+            state["head"]["live"] = live
+            self.assertRegex(self.show(state), rf"(?m)^live\s+{shown} %")
 
     def test_a_page_that_is_out_of_date_keeps_no_age(self) -> None:
         state = make_state() | {"still": True}

@@ -142,6 +142,20 @@ static void count_has_its_margin(void **state)
                         "is needed: 33.3 % to spare");
 }
 
+static void a_share_is_rounded_to_the_side_of_its_answer(void **state)
+{
+    (void)state;
+    struct outlook_tally enough = {}, too_little = {};
+    outlook_count(&enough, OUTLOOK_READY, 66680);
+    outlook_count(&enough, OUTLOOK_UNPREPARED, 33320);
+    expect_count(enough, "1 of 2 validators is ready, with 66.7 % of the voting power, and 66.7 % "
+                         "is needed: <0.1 % to spare");
+    outlook_count(&too_little, OUTLOOK_READY, 66660);
+    outlook_count(&too_little, OUTLOOK_UNPREPARED, 33340);
+    expect_count(too_little, "1 of 2 validators is ready, with 66.6 % of the voting power, and "
+                             "66.7 % is needed: <0.1 % too little");
+}
+
 static uint32_t choose_release(struct outlook_tally tally, struct outlook_release first,
                                struct outlook_release second)
 {
@@ -300,6 +314,7 @@ int main(void)
         cmocka_unit_test(missing_agents_page_no_one),
         cmocka_unit_test(first_tries_alert_no_one),
         cmocka_unit_test(count_has_its_margin),
+        cmocka_unit_test(a_share_is_rounded_to_the_side_of_its_answer),
         cmocka_unit_test(release_that_gets_through_counts_and_else_the_plans),
         cmocka_unit_test(validator_is_needed_only_if_it_decides),
         cmocka_unit_test(exits_end_an_attempt_that_saves_nothing),
