@@ -193,9 +193,10 @@ static bool upgrades_page(struct demo *demo, const struct result *rows, bool goo
 {
     char block[INPUT_DURATION_MAX], command[COMMAND_MAX];
     struct report reports[DEMO_UPGRADES];
+    const bool is_timed = demo->options.given[DEMO_BLOCK_TIME]; /* which turns fast motion off */
     input_duration_text((int64_t)demo->options.number[DEMO_BLOCK_TIME], block);
     (void)snprintf(command, sizeof command,
-                   "stagger demo --upgrade --validators %u --block-time %s", demo->count, block);
+                   "stagger demo --upgrade --validators %u%s%s", demo->count, is_timed ? " --block-time " : "", is_timed ? block : "");
     for (uint32_t i = 0; i < DEMO_UPGRADES; i++)
         reports[i] = (struct report){.chain_id = demo_plans[i].old_id,
                                      .source = demo_plans[i].title,

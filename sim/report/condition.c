@@ -118,8 +118,16 @@ static bool is_played_without_stagger(const struct basis *basis)
 {
     const char *ours = words_strategy("draw");
     struct assumption strategy;
-    return basis_find_assumption(basis, "strategy", &strategy) && !*strategy.remark &&
-           strncmp(strategy.value, ours, strlen(ours)) != 0;
+    return basis_find_assumption(basis, "strategy", &strategy) && !strstr(strategy.value, ours) &&
+           !strstr(strategy.value, "draw");
+}
+
+void condition_print_whose(FILE *out, const struct basis *basis)
+{
+    struct assumption strategy;
+    if (is_played_without_stagger(basis) && basis_find_assumption(basis, "strategy", &strategy) &&
+        !*strategy.remark)
+        fprintf(out, "Without stagger: this is the result of the strategy %s.\n\n", strategy.value);
 }
 
 /* Writes the clause about one key. Returns false if the sentence leaves that key out. */

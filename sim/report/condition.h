@@ -14,6 +14,9 @@
  * guess. */
 const char *condition_write(char text[CONDITION_MAX], const struct basis *basis);
 
+/* Says whose result follows, if the runs had one strategy and that was not stagger's. */
+void condition_print_whose(FILE *out, const struct basis *basis);
+
 /* The key of the assumption that counts KIRA's paused and jailed validators before an upgrade. */
 #define CONDITION_ABSENT "paused-or-jailed"
 /* How the remark about a list of names begins if none of them is in the set. */

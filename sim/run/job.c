@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "sim/report/condition.h"
 #include "sim/report/jail.h"
 
 struct job *sim_job_create(history_reader *reader)
@@ -167,6 +168,7 @@ void sim_job_print_result(const struct job *job)
     FILE *out = sim_job_get_people_stream(job);
     if (job->config.quiet)
         return;
+    condition_print_whose(out, &job->basis);
     if (job->answer.count)
         answer_print(out, &job->answer);
     else

@@ -86,10 +86,13 @@ def test_the_upgrade_tells_its_story_even_after_a_reload(browser: Browser, tmp_p
     assert browser.complaints == []
     end = browser.look_at_widths("demo-upgrade-end")
     assert re.search(rf"{GOOD} works.*{BROKEN}.*has failed.*is back", browser.evaluate(HEADLINE))
-    assert "The demo is over" in end
+    over = browser.evaluate("document.querySelector('#over').innerText")
+    assert "The demo is over" in over
     reload_page(browser)
     await_headline(browser, "succeeded")
-    assert browser.evaluate("document.body.innerText") == end
+    now = browser.evaluate("document.querySelector('#over').innerText")
+    assert re.search(r"at \d{4}-\d\d-\d\d \d\d:\d\d UTC", now), now
+    assert browser.evaluate("document.body.innerText").replace(now, "") == end.replace(over, "")
 
 
 def test_the_page_of_validator_0_says_that_the_demo_is_over(

@@ -89,6 +89,15 @@ class Merge(Case):
         self.assertEqual(merged.stdout, one.stdout)
         self.assertFalse([name for name in os.listdir() if name.endswith(".part")])
 
+    def test_the_answer_begins_with_whose_it_is(self):
+        for strategy in ("random-delay", "stagger"):
+            world = ["--validators", "13", "--strategy", strategy]
+            for index in (1, 2):
+                sim(*world, "--seeds", "1..4", "--shard", f"{index}/2", "--json", f"{index}.json")
+            first = sim("--merge", "1.json", "2.json").stdout.splitlines()[0]
+            self.assertEqual("random-delay" in first, strategy == "random-delay", first)
+            self.assertEqual(first.startswith("Without stagger"), strategy == "random-delay", first)
+
     def test_upgrades(self):
         one = self.good(*UPGRADE, *SEEDS, "--json", "one.json", "--jobs", "1")
         every_core = self.good(*UPGRADE, *SEEDS, "--json", "cores.json", "--jobs", "4")
