@@ -226,9 +226,7 @@ class Sentries(Case):
             f"waits for the group's member sentry-5 ({self.net.urls[5]}), which is down",
             "ok-to-stop",
         )
-        self.expect(
-            agent, 2, "--force does not overrule the group", "pause", "--force", "--reason", "now"
-        )
+        self.expect(agent, 2, '"group-keep"', "pause", "--force", "--reason", "now", "--json")
         request = urllib.request.Request(
             f"http://127.0.0.1:{port}/v1/pre-reboot",
             b'{"client_params": {"id": "a", "group": "b"}}',

@@ -187,6 +187,32 @@ class Cosmos(AtHeight):
         wait_for_situation(agent, "too_few")
 
 
+class SkipInHalt(AtHeight):
+    """Follows OPERATOR.md while the chain still waits for this validator: only two others skip."""
+
+    def skip_with_two_others(self, agent: Agent, situation: str) -> None:
+        height = self.schedule_upgrade(VOTE_BLOCKS + 20)
+        wait_for_situation(agent, situation)
+        for number in (1, 2):
+            self.restart_other(number, OLD, "--unsafe-skip-upgrades", str(height))
+        agent.stop()
+        agent.write(process__args=f"start --home {self.home} --unsafe-skip-upgrades {height}")
+        agent.start()
+
+    def test_after_the_new_version_has_failed(self) -> None:
+        self.place_version(f"upgrades/{PLAN}", f"{NEW}-no-start")
+        agent = self.start_paged_agent()
+        self.skip_with_two_others(agent, "version_fails")
+        words = ("reboot", "--to", "genesis", "--force")
+        poll(lambda: agent.command(*words)[0] == 0, "the agent takes the command", 60, 5)
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+
+    def test_without_the_new_version(self) -> None:
+        agent = self.start_paged_agent()
+        self.skip_with_two_others(agent, "lacking")
+        wait_for_status(agent, lambda status: status.get("signing"), "it signs")
+
+
 class RestingChain(AtHeight):
     chain = "dcl"
 

@@ -1,6 +1,6 @@
-"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback
-and an upgrade at a height: with the override file of `setup`, or with the hook of DOCKER.md as it is
-printed.
+"""Tests that `docker compose up -d` changes nothing after a failed patch, a good one, a rollback,
+an edit in a maintenance and an upgrade at a height: with the override file of `setup`, or with the
+hook of DOCKER.md as it is printed.
 
     STAGGER=build/dev/stagger python3 -m tests.real.compose [--hook]     as root, with Compose 2 or later
 
@@ -12,6 +12,7 @@ would mostly vote for nil. So few get no permit of the open draw, so `runtime.si
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -147,6 +148,23 @@ def fail_patch(host: ComposeHost) -> None:
     await_trial_end(host)
 
 
+def apply_edit(host: ComposeHost) -> None:
+    """Adds a variable to the service, and types the guide's three commands for that."""
+    engine, path = host.supervisors.engine, host.folder / "compose.yaml"
+    before, project = engine.container(host.container), json.loads(path.read_text())
+    project["services"]["node"]["environment"] = ["EDITED=1"]
+    path.write_text(json.dumps(project))
+    show(host, *shlex.split(find_in_guide(r"    sudo stagger (pause .*)")))
+    create = find_in_guide(r"    docker compose (up .*)").split()
+    host.run("env", "-C", str(host.folder), *host.program, "-p", host.container, *create)
+    assert not engine.container(host.container)["State"]["Running"]
+    show(host, *shlex.split(find_in_guide(r"    sudo stagger (unpause .*)")))
+    after = engine.container(host.container)
+    assert after["State"]["Running"] and "EDITED=1" in after["Config"]["Env"]
+    assert after["HostConfig"]["RestartPolicy"] == before["HostConfig"]["RestartPolicy"]
+    check_up_changes_nothing(host, before["Image"], "an edit")
+
+
 def cross_upgrade(host: ComposeHost, others: list[DockerHost]) -> None:
     host.bring(SECOND)
     vote_for_upgrade(host.net, "")
@@ -200,6 +218,7 @@ def main() -> None:
         check_up_changes_nothing(host, patch, "a patch")
         show(host, "rollback", "--wait")
         check_up_changes_nothing(host, host.build_image(FIRST), "a rollback")
+        apply_edit(host)
         cross_upgrade(host, others)
         check_up_changes_nothing(host, host.build_image(SECOND), "an upgrade")
         assert not USES_HOOK or "set `image:" not in host.read_log()
