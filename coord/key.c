@@ -57,6 +57,12 @@ bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms)
     return sight->is_signing_now && sight->signed_ms - since_ms > 2 * KEY_FIRST_WAIT_MS;
 }
 
+/* The blocks from before a stall are old, which would look like a chain that has halted. */
+bool key_awaits_answer_after_stall(const struct key_sight *sight, int64_t waited_ms)
+{
+    return sight->is_from_before_stall && waited_ms < KEY_FIRST_WAIT_MS;
+}
+
 /* A stall hides when signatures have come, and the chain can have halted since. So their own times
  * decide: one from beyond the first wait counts against the start, however late it was read. */
 bool key_has_signed_through_stall(const struct key_sight *sight, struct instant since)

@@ -69,6 +69,7 @@ struct key_sight {
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
     /* when the key was last seen in a new block, by a clock that never steps; 0: never */
     int64_t signed_ms;
+    bool is_from_before_stall;  /* a source has answered shortly before one, and none has since */
     struct instant signed_time; /* of its latest signature, even in an old block; 0: none */
     bool has_recent_block; /* by source_is_block_recent(), so the next one might only be slow */
 };
@@ -85,7 +86,9 @@ int64_t key_measure_doubt_ms(const struct key_sight *sight, int64_t since_ms, in
 /* Returns whether the key has kept signing for so long after `since_ms` that such a start is barred
  * (K4). */
 bool key_keeps_signing(const struct key_sight *sight, int64_t since_ms);
-/* Returns the same for a wait that a stall has interrupted. After `since`, the node itself cannot
+/* Returns whether such a start has to wait because a stall has outdated what the sources showed. */
+bool key_awaits_answer_after_stall(const struct key_sight *sight, int64_t waited_ms);
+/* Returns whether it is barred, for a wait that a stall has interrupted. After `since`, the node itself cannot
  * have signed. */
 bool key_has_signed_through_stall(const struct key_sight *sight, struct instant since);
 

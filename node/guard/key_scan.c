@@ -15,6 +15,7 @@
 #define FRESH_MS 1500      /* a round that ended so lately need not be repeated for a start */
 #define NOTE_BLOCKS 512    /* that are searched for the previous agent's note */
 #define SAME_HEIGHT_MS 200 /* between two rounds of an own node whose height has not changed */
+#define ALIVE_MS 60000     /* a source that has answered so lately is expected to answer again */
 #define SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
 
 enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
@@ -24,6 +25,7 @@ struct source_memory {
     int64_t asked_ms;    /* when its latest round began, */
     int64_t finished_ms; /* and when the latest one ended */
     bool has_answered;   /* in that one */
+    int64_t answered_ms; /* when the latest round began that it has answered */
     bool is_twin;
     uint64_t head;
     struct instant head_time;
@@ -122,6 +124,8 @@ static void end_round(struct source *source, bool has_answered)
     source->seen.was_signing = is_in_latest_commits(&source->seen);
     source->seen.finished_ms = zclock_mono() - source->head_age_ms;
     source->seen.asked_ms -= source->head_age_ms;
+    if (has_answered)
+        source->seen.answered_ms = source->seen.asked_ms;
     source->scan->config.round_ended(source->scan->config.owner);
 }
 
@@ -578,12 +582,23 @@ static void add_witness(const struct source *source, uint64_t foreign_at, struct
         sight->quiet = quiet;
 }
 
+static bool are_answers_from_before_stall(const struct key_scan *scan)
+{
+    int64_t latest_ms = 0;
+    for (uint32_t i = 1; i < scan->count; i++)
+        if (scan->sources[i].seen.answered_ms > latest_ms)
+            latest_ms = scan->sources[i].seen.answered_ms;
+    return latest_ms != 0 && stall_has_come_since(latest_ms) &&
+           stall_measure_awake_ms(latest_ms) < ALIVE_MS;
+}
+
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at)
 {
     struct key_sight sight = {.has_sources = scan->count > 1};
     struct instant shown[SOURCES_MAX] = {scan->wish.own_time};
     const struct sources all = {shown, scan->count, {zclock_time()}, scan->wish.pace_ms};
     uint64_t lowest_head = UINT64_MAX;
+    sight.is_from_before_stall = are_answers_from_before_stall(scan);
     for (uint32_t i = 1; i < scan->count; i++)
         if (!scan->sources[i].is_listed_twice)
             shown[i] = scan->sources[i].seen.head_time;

@@ -23,17 +23,6 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
                                           : key_measure_doubt_ms(sight, key->gate_since_ms, now_ms);
 }
 
-/* Returns whether a stall has let the wait begin again, and the key has signed on during the earlier
- * one. A node that was at the chain's head in that time can have signed by itself. */
-static bool has_signed_through_stall(const struct agent *agent, const struct key_sight *sight)
-{
-    const struct guard_key *key = &agent->guard.key;
-    int64_t since_ms = key->current_ms > key->gate_first_ms ? key->current_ms : key->gate_first_ms;
-    return key->gate_first_ms != key->gate_since_ms && !agent_node_is_upgrading(agent) &&
-           !key_knows_state(&key->history) &&
-           key_has_signed_through_stall(sight, key_date_moment(&key->history, since_ms));
-}
-
 /* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps
  * signing in that time. */
 static bool await_evidence(struct agent *agent)
@@ -45,30 +34,54 @@ static bool await_evidence(struct agent *agent)
     key_ask_sources(agent);
     const struct key_sight sight = guard_get_key_sight(agent);
     int64_t doubt_ms = measure_doubt_ms(agent, &sight);
+    const int64_t waited_ms = now_ms - key->gate_since_ms;
+    const bool needs_blocks = !agent_node_is_upgrading(agent) && !key_knows_state(&key->history);
     if ((doubt_ms >= 0 && key_keeps_signing(&sight, key->gate_since_ms)) ||
-        has_signed_through_stall(agent, &sight))
+        (needs_blocks && key->is_gate_interrupted &&
+         key_has_signed_through_stall(&sight, key->gate_began)))
         key_bar_starts(agent);
-    return key_delays_start(&sight, now_ms - key->gate_since_ms, doubt_ms);
+    return key_delays_start(&sight, waited_ms, doubt_ms) ||
+           (needs_blocks && key_awaits_answer_after_stall(&sight, waited_ms));
+}
+
+/* Returns the latest time that the node's own signature can bear, by this host's clock or the
+ * chain's. */
+static struct instant date_wait(const struct guard_key *key)
+{
+    const int64_t at_ms =
+        key->current_ms > key->gate_since_ms ? key->current_ms : key->gate_since_ms;
+    const struct instant here = {agent_now().ms - (zclock_mono() - at_ms)};
+    const struct instant there = key_date_moment(&key->history, at_ms);
+    return here.ms > there.ms ? here : there;
+}
+
+/* Notes that a start asks, and returns whether it has asked before. One start asks several times,
+ * before and after its hooks, and waits only once. A spare can have begun during a stall, so the
+ * wait begins again after one. A node that has shown the chain's head can have signed by itself. */
+static bool follow_wait(struct guard_key *key, enum start_answer before)
+{
+    const int64_t now_ms = zclock_mono();
+    const bool has_just_asked =
+        key->gate_since_ms != 0 && stall_measure_awake_ms(key->gate_asked_ms) < SAME_START_MS;
+    const bool has_stalled = stall_has_come_since(key->gate_asked_ms);
+    const bool is_same_start =
+        has_just_asked && !has_stalled && (start_is_allowed(before) || start_is_delayed(before));
+    const bool is_resumed = has_just_asked && has_stalled && before == START_NOT_BEFORE_EVIDENCE;
+    key->is_gate_interrupted = (is_resumed || (is_same_start && key->is_gate_interrupted)) &&
+                               key->current_ms <= key->gate_asked_ms;
+    if (!is_same_start)
+        key->gate_since_ms = now_ms;
+    key->gate_asked_ms = now_ms;
+    if (!key->is_gate_interrupted)
+        key->gate_began = date_wait(key);
+    return is_same_start;
 }
 
 void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
 {
     struct guard_key *key = &agent->guard.key;
-    int64_t now_ms = zclock_mono();
-    enum start_answer before = agent->guard.answer;
     key_identify(agent);
-    /* One start asks several times, before and after its hooks, and waits only once. A spare can
-     * have begun during a stall, so the wait begins again after one. */
-    bool is_same_start = key->gate_since_ms != 0 && now_ms - key->gate_asked_ms < SAME_START_MS &&
-                         !stall_has_come_since(key->gate_asked_ms) &&
-                         (start_is_allowed(before) || start_is_delayed(before));
-    bool is_resumed = key->gate_since_ms != 0 && before == START_NOT_BEFORE_EVIDENCE &&
-                      stall_has_come_since(key->gate_asked_ms);
-    if (!is_same_start)
-        key->gate_since_ms = now_ms;
-    if (!is_same_start && !is_resumed)
-        key->gate_first_ms = now_ms;
-    key->gate_asked_ms = now_ms;
+    const bool is_same_start = follow_wait(key, agent->guard.answer);
     if (key->is_local && !guard_awaits_key_release(agent) && !key_is_node_current(agent)) {
         if (!is_same_start)
             key_scan_retry_sources(key->scan);

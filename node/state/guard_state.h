@@ -209,8 +209,11 @@ struct guard_key {
     bool has_seen_node_run;
     int64_t opened_ms;
     int64_t gate_asked_ms; /* when a start last asked, */
-    int64_t gate_since_ms; /* since when it has been asking without a stall, */
-    int64_t gate_first_ms; /* and when it first asked */
+    int64_t gate_since_ms; /* and since when it has been asking without a stall */
+    /* The time after which the node cannot have signed in that start's wait. It stays as it is once
+     * a stall has interrupted the wait, since a suspended host's clocks drift apart. */
+    struct instant gate_began;
+    bool is_gate_interrupted;
 };
 
 /* What is stored of a version's trial, next to its life (coord/life.h). It outlasts turns,

@@ -579,6 +579,33 @@ class Commands(SupervisedCase):
         self.await_alarm("while its node seemed to be down")
         self.assertFalse(self.net.pid(0), self.agent.tail())
 
+    def test_so_does_one_whose_source_answers_late_after_a_stall(self):
+        started, is_late = self.net.home / "started", threading.Event()
+
+        def delay(_, result):
+            time.sleep(3 if is_late.is_set() else 0)
+            return result
+
+        proxy = self.enterContext(Proxy(self.net.urls[1], {"commit": delay}))
+        self.agent.kill()
+        self.net.node("stop", 0)
+        self.spare.start()
+        self.agent.write(
+            process__home=None,
+            process__backups=None,
+            chain__others=proxy.here,
+            command__health="false",
+            command__start=f"touch {started}",
+        )
+        self.agent.start()
+        time.sleep(8)  # within the first wait
+        self.agent.process.send_signal(signal.SIGSTOP)
+        time.sleep(35)
+        is_late.set()
+        self.agent.process.send_signal(signal.SIGCONT)
+        self.await_alarm("while its node seemed to be down")
+        self.assertFalse(started.exists(), self.agent.tail())
+
     def test_a_node_that_an_installation_starts_is_stopped_during_it(self):
         began, ends = self.net.home / "began", self.net.home / "ends"
         self.world.change(

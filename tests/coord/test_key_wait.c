@@ -43,12 +43,21 @@ static void a_stall_bars_for_a_signature_after_the_first_wait(void **)
     assert_true(key_has_signed_through_stall(&old, SINCE));
 }
 
+static void answers_from_before_a_stall_delay_for_the_first_wait(void **)
+{
+    const struct key_sight outdated = {.is_from_before_stall = true}, fresh = {};
+    assert_true(key_awaits_answer_after_stall(&outdated, KEY_FIRST_WAIT_MS - 1));
+    assert_false(key_awaits_answer_after_stall(&outdated, KEY_FIRST_WAIT_MS));
+    assert_false(key_awaits_answer_after_stall(&fresh, 0));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_whole_wait_bars_only_after_twice_the_first),
         cmocka_unit_test(a_stall_does_not_bar_for_the_nodes_own_last_vote),
         cmocka_unit_test(a_stall_bars_for_a_signature_after_the_first_wait),
+        cmocka_unit_test(answers_from_before_a_stall_delay_for_the_first_wait),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);
 }
