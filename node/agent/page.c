@@ -254,7 +254,9 @@ static bool is_without_source(const struct vitals *vitals)
     if (vitals_is_report_fresh(vitals, VITALS_OTHERS))
         return false;
     if (vitals->run.answers)
-        return vitals->run.answer.is_catching_up;
+        return vitals->run.answer.is_catching_up &&
+               instant_since(vitals->now, vitals->course.head.time) >
+                   vitals_get_limit_ms(vitals, VITALS_STILL_LIMIT);
     return vitals->now_ms - facts->feed.seen_ms > facts->pace.usual_ms + LATE_BLOCK_MS;
 }
 

@@ -118,10 +118,11 @@ def test_the_blocks_of_a_node_that_is_catching_up_are_old(scene: Scene) -> None:
         node = stack.enter_context(Proxy(scene.net.urls[1], {}))
         url = start_agent(stack, scene.net.home / "behind", node.here)
         await_source(url, True)
-        node.changes["status"] = lambda _, status: (
-            status | {"sync_info": status["sync_info"] | {"catching_up": True}}
+        old: dict[str, Any] = {}
+        node.changes["status"] = lambda _, status: old.setdefault(
+            "status", status | {"sync_info": status["sync_info"] | {"catching_up": True}}
         )
-        await_source(url, False)
+        assert not await_source(url, False)["still"]
         del node.changes["status"]
         await_source(url, True)
 
