@@ -96,6 +96,19 @@ pid_t devnet_spawn(const struct devnet_dir *dir, uint32_t process, struct fault 
                         devnet_process_file(dir, process, "log", log), false, fault);
 }
 
+/* Returns the last line of the text. If that is the end of a stack, it returns the line of its panic. */
+static const char *find_last_words(const char *text)
+{
+    const char *last = strrchr(text, '\n');
+    const char *words = last ? last + 1 : text;
+    if (*words != '\t')
+        return words;
+    for (const char *panic = text; (panic = strstr(panic, "panic: ")) != nullptr; panic++)
+        if (panic == text || panic[-1] == '\n')
+            words = panic;
+    return words;
+}
+
 void devnet_log_tail(const char *path, char line[DEVNET_LINE_MAX])
 {
     char text[TAIL_MAX + 1];
@@ -110,8 +123,8 @@ void devnet_log_tail(const char *path, char line[DEVNET_LINE_MAX])
     while (size > 0 && (text[size - 1] == '\n' || text[size - 1] == ' '))
         size--;
     text[size > 0 ? size : 0] = '\0';
-    const char *last = strrchr(text, '\n');
-    (void)snprintf(line, DEVNET_LINE_MAX, "%.*s", DEVNET_LINE_MAX - 1, last ? last + 1 : text);
+    const char *told = find_last_words(text);
+    (void)snprintf(line, DEVNET_LINE_MAX, "%.*s", (int)strcspn(told, "\n"), told);
 }
 
 void devnet_ended_text(const char *name, const char *log, int status, struct fault *fault)
