@@ -289,7 +289,7 @@ class AgreedHeight(agreed.Case):
         height = self.world.head() + 300
         self.prepare(height)
         views = expect_rows(self.agent, "ahead", binary="ok", arming="waits")
-        self.assertIn("at your own risk", views.upgrade_status)
+        self.assertIn("`stagger reboot --now`", views.upgrade_status)
         self.assertEqual(self.type("unhold").returncode, 0)
         views = expect_rows(self.agent, "ahead", arming="ok")
         self.assertIn(f"at the agreed height {height}", views.upgrade_status)

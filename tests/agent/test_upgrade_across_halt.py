@@ -206,7 +206,9 @@ class Others(Halting):
         self.type(paused, "unpause")
         for agent in self.agents:
             self.type(agent, "upgrade go")
-        self.wait_for(lambda status: status["chain_id"] == "alone-2" and status["in_set"], paused)
+        self.wait_for(
+            lambda status: status["chain_id"] == "alone-2" and status.get("in_set"), paused
+        )
 
     def test_status_says_for_whom_a_final_fork_waits(self) -> None:
         self.start_agents()

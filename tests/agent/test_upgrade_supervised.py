@@ -298,12 +298,12 @@ class Switch(Scripted):
 class Overruled(Scripted):
     """The upgrade's version exits at each start, until the file `cured` exists."""
 
-    def fail_upgrade(self, others_continue=True):
+    def fail_upgrade(self, others_continue=True, lives_s=0):
         self.bring("good")
         self.write_script(
             NEW,
             f'[ ! -e {self.folder}/cured ] || exec {self.folder}/good "$@"\n'
-            'echo "panic: a fault of this version"; exit 2',
+            f'sleep {lives_s}; echo "panic: a fault of this version"; exit 2',
         )
         self.schedule()
         self.agent.start().until(lambda status: status.get("upgrade"), "the plan is known")
@@ -350,7 +350,8 @@ class Paused(Scripted):
         super().setUp()
         self.write_script("health", f"kill -0 $(cat {self.folder}/pid)")
         self.agent.write(command__health=self.folder / "health")
-        Overruled.fail_upgrade(self, others_continue=False)
+        # A version that no health check has seen counts as starting until hooks.timeout.
+        Overruled.fail_upgrade(self, others_continue=False, lives_s=2)
         words = ("pause", "--force", "--stop", "--reason", "rescue", "--wait")
         self.assertEqual(self.agent.command(*words)[0], 0)
         (self.folder / "cured").touch()

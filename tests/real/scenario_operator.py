@@ -85,7 +85,7 @@ class Operator:
         """Returns the agent's status, and reports each command that it advises for the first
         time."""
         assert self.agent and self.agent.poll() is None, "the agent has exited"
-        status: Json = json.loads(self.run("stagger status --json").stdout)
+        status: Json = json.loads(self.run(f"stagger status --json 2>>{self.log}").stdout)
         for concern in status.get("concerns", []):
             if "remedy" in concern and concern["remedy"] not in self.shown:
                 self.shown.add(concern["remedy"])
