@@ -12,13 +12,14 @@ RESTARTS = "--validators 20 --reboot 2m --jobs 1"
 
 
 def simulate(folder, words):
-    """Returns the first paragraph in the terminal, and the data of the page."""
+    """Returns the answer's first paragraph in the terminal, and the data of the page."""
     page = folder / "page.html"
     done = subprocess.run(
         [STAGGER, "sim", *words.split(), "--html", page], capture_output=True, text=True, check=True
     )
     data = json.loads(re.search(r'(?s)id="data">(.*?)</script>', page.read_text())[1])
-    return " ".join(done.stdout.split("\n\n")[0].split()), data
+    answer = re.sub(r"\AWithout stagger: .*\n\n", "", done.stdout)
+    return " ".join(answer.split("\n\n")[0].split()), data
 
 
 @pytest.mark.parametrize(

@@ -192,12 +192,12 @@ class InBrowser(unittest.TestCase):
 
     def compare(self, browser: Browser, words: str, status: int = 0) -> tuple[str, str]:
         """Asserts that the headlines of the page and the terminal have the same figures. Returns
-        the terminal's text, and the class of the page's headline."""
+        the terminal's answer, and the class of the page's headline."""
         page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.html")
         line = [STAGGER, "sim", *words.split(), "--html", page]
         done = subprocess.run(line, capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, status, done.stderr)
-        said = done.stdout
+        said = re.sub(r"\AWithout stagger: .*\n\n", "", done.stdout)
         browser.open(page.as_uri())
         browser.until(f"location.href == '{page.as_uri()}' && !!document.querySelector('h1')")
         headline, kind = browser.evaluate(
