@@ -195,9 +195,13 @@ struct rules_level rules_level(const struct coord *c, const struct view *view);
 enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
                               struct instant chain_now);
 
+/* Returns whether the validator is in the set after the member's block. A host can ask while the
+ * member has slept for more blocks than the view keeps, and then the latest set answers. */
 static inline bool coord_in_set(const struct coord *c, const struct view *view)
 {
-    return view_in_set(view, c->self, height_after(c->head, 1));
+    const struct height next = height_after(c->head, 1);
+    return view_in_set(view, c->self,
+                       view_has_set(view, next) ? next : height_after(view_head(view), 1));
 }
 
 /* Returns whether the requested work begins with the step STOP. For a maintenance on a chain with a

@@ -311,12 +311,15 @@ const struct view_pulse *view_pulse(const struct view *view, struct height h)
     return h.n > 0 && p->height.n == h.n ? p : NULL;
 }
 
+bool view_has_set(const struct view *view, struct height h)
+{
+    return h.n <= view->head.n + 1 && view->head.n + 1 - h.n < VIEW_BLOCKS_KEPT;
+}
+
 bool view_in_set(const struct view *view, uint32_t validator, struct height h)
 {
-    assert(validator < view->count);
-    uint64_t back = view->head.n + 1 - h.n;
-    assert(h.n <= view->head.n + 1 && back < VIEW_BLOCKS_KEPT);
-    return view->tracks[validator].member >> back & 1;
+    assert(validator < view->count && view_has_set(view, h));
+    return view->tracks[validator].member >> (view->head.n + 1 - h.n) & 1;
 }
 
 bool view_recent(const struct view *view, uint32_t validator)

@@ -218,7 +218,10 @@ const char *view_reason_sentence(enum view_reason reason); /* for a person */
 /* A block of the last VIEW_BLOCKS_KEPT; NULL otherwise. */
 const struct view_pulse *view_pulse(const struct view *view, struct height h);
 
-/* Whether the validator stands in V(h), h in (head + 1 - VIEW_BLOCKS_KEPT, head + 1]. */
+/* Returns whether the view knows V(h), which it does for h in (head + 1 - VIEW_BLOCKS_KEPT, head + 1]. */
+bool view_has_set(const struct view *view, struct height h);
+
+/* Whether the validator stands in V(h), which the view must know. */
 bool view_in_set(const struct view *view, uint32_t validator, struct height h);
 
 /* Whether it belongs to the recent sets: stands in V(head + 1) or stood in one of the 64 sets before it, or in one that

@@ -84,7 +84,7 @@ static bool is_own_restart_due(const struct agent *agent, struct height proof)
     const struct view *view = agent_view(agent);
     struct height slot = reopen_slot(proof, view_head(view));
     uint32_t count, self = 0;
-    if (slot.n == 0 || !view_pulse(view, slot))
+    if (slot.n == 0 || !view_pulse(view, slot) || !view_has_set(view, slot))
         return false;
     struct reopen_member *members = list_members_at(view, slot, &count);
     const struct reopen_turn turn =

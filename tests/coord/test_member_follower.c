@@ -94,6 +94,20 @@ static void an_alert_protects_only_a_node_that_works(void **state)
     assert_int_equal(coord_may_stop(&w->core, w->view), REASON_NONE);
 }
 
+/* The view is shared, and goes on while a member sleeps. Its host can ask at any time. */
+static void a_member_that_lags_behind_the_view_may_not_stop(void **state)
+{
+    (void)state;
+    struct member_world *w = begin_follower(CHAIN_OPEN);
+    struct coord_policy policy = w->setup.policy;
+    struct coord validator = w->core;
+    policy.is_follower = false;
+    validator.policy = &policy;
+    world_put(w, US, true);
+    world_blocks(w, VIEW_BLOCKS_KEPT);
+    assert_int_equal(coord_may_stop(&validator, w->view), REASON_CATCHING_UP);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +115,7 @@ int main(void)
         cmocka_unit_test_teardown(a_maintenance_keeps_the_node_down_until_it_is_ended, close_world),
         cmocka_unit_test_teardown(a_hold_overrules_a_permit_and_force_overrules_both, close_world),
         cmocka_unit_test_teardown(an_alert_protects_only_a_node_that_works, close_world),
+        cmocka_unit_test_teardown(a_member_that_lags_behind_the_view_may_not_stop, close_world),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
