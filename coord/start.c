@@ -35,7 +35,7 @@ static enum start_answer judge_signing_state(const struct signing_facts *signing
 }
 
 /* Each reason bars the start by itself, so their order only chooses the one that the operator is
- * told. The two delays come last: they promise a start without anyone's help, which is true only
+ * told. The delays come last: they promise a start without anyone's help, which is true only
  * if nothing else bars it. */
 enum start_answer start_decide(const struct start_facts *facts)
 {
@@ -62,5 +62,7 @@ enum start_answer start_decide(const struct start_facts *facts)
         return START_NOT_YET;
     if (start_is_allowed(answer) && facts->awaits_evidence)
         return START_NOT_BEFORE_EVIDENCE;
+    if (start_is_allowed(answer) && facts->awaits_log)
+        return START_NOT_BEFORE_LOG;
     return answer;
 }

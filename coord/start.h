@@ -47,6 +47,7 @@ struct start_facts {
     bool is_change_unfinished; /* of the data, or the previous version has yet to return */
     bool is_data_in_use;       /* a node that is not the driver's holds the databases */
     bool is_at_halt_height;    /* its settings have stopped it, and a start would take it further */
+    bool awaits_log;           /* which is being searched for that halt */
     bool is_too_early;         /* for its double_sign_check_height */
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
@@ -76,6 +77,7 @@ enum start_answer {
     START_NOT_WITH_LEFT_STATE,
     START_NOT_WITHOUT_RECORDS,
     START_NOT_ON_FULL_DISK,
+    START_NOT_BEFORE_LOG,
 };
 
 /* Returns whether the node can start now and with which signing state, or the first reason
@@ -90,7 +92,8 @@ static inline bool start_is_allowed(enum start_answer answer)
 /* Returns whether the start is only delayed, and will come without anyone's help. */
 static inline bool start_is_delayed(enum start_answer answer)
 {
-    return answer == START_NOT_YET || answer == START_NOT_BEFORE_EVIDENCE;
+    return answer == START_NOT_YET || answer == START_NOT_BEFORE_EVIDENCE ||
+           answer == START_NOT_BEFORE_LOG;
 }
 
 #endif

@@ -30,6 +30,7 @@ static const char *const sentences[] = {
     [START_NOT_WITHOUT_RECORDS] =
         "one of the agent's records cannot be read, and its disk is full: make room",
     [START_NOT_ON_FULL_DISK] = "its signing state cannot be written: make room on its disk",
+    [START_NOT_BEFORE_LOG] = "its log is searched for a halt at the agreed height",
 };
 
 const char *start_gate_explain(enum start_answer answer)

@@ -396,6 +396,7 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
     follow_node(agent, agent_node_is_free(agent), true);
     keep_setting(agent);
     publish_heights(agent);
+    facts->awaits_log = agreed_awaits_log(agent);
     if (agreed_owns_setting(agent))
         facts->is_at_halt_height =
             agreed->record.stage == AGREED_HALTED || agreed_might_pass_height(agent);

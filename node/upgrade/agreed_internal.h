@@ -21,7 +21,8 @@ struct agreed_watch {
     struct log_position since; /* the halt is searched from here, */
     struct log_position mark;  /* and from here after a later answer from far below the height */
     int64_t marked_ms;
-    int64_t read_ms;
+    int64_t read_ms;     /* when the latest search began */
+    int64_t searched_ms; /* all that was printed before then has been searched, or does not count */
     uint64_t logged;
 };
 
@@ -72,6 +73,9 @@ bool agreed_has_exited_silently(const struct agent *agent);
 /* Returns whether a start could take the old version past a halt that the agent has not seen. Only
  * the operator has it started then (A3). */
 bool agreed_might_pass_height(const struct agent *agent);
+/* Returns whether such a start has to wait, because the node's output has not been searched for the
+ * halt since its run ended. A journal or a container's log takes a moment to read. */
+bool agreed_awaits_log(const struct agent *agent);
 /* Returns the node's process, or 0 if it is not known. */
 int agreed_node_get_pid(const struct agent *agent);
 

@@ -112,7 +112,7 @@ static void on_log_line(void *owner, const struct node_line *line)
 
 static void on_log_read(void *owner, const struct failure_line *found)
 {
-    (void)owner, (void)found; /* the next poll uses what on_log_line() has seen */
+    (void)owner, (void)found; /* the next poll or start uses what on_log_line() has seen */
 }
 
 /* Returns the lowest height at which the node might halt, or 0. */
@@ -129,6 +129,22 @@ static void mark_end_of_log(struct agreed_watch *watch)
     watch->marked_ms = zclock_mono();
 }
 
+static void note_end_of_search(struct agreed_watch *watch)
+{
+    if (!node_log_is_reading(&watch->log) && watch->read_ms > watch->searched_ms)
+        watch->searched_ms = watch->read_ms;
+}
+
+/* Begins a search, unless one is in progress. Only that of a file ends at once. */
+static void search_log(struct agreed_watch *watch)
+{
+    if (node_log_is_reading(&watch->log))
+        return;
+    watch->read_ms = zclock_mono();
+    node_log_read(&watch->log, watch->since);
+    note_end_of_search(watch);
+}
+
 /* Searches the node's output for the line of its halt. Strangers can write into that output, so
  * what is printed while the node is known to be far from the height does not count. A node that
  * catches up can get there between two answers, so only what it has printed before an answer is
@@ -141,16 +157,17 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
     bool is_far = answers ? watch->stored + HASTE_BLOCKS < height
                           : !vitals_get_answer(&agent->vitals)->is_catching_up && head > 0 &&
                                 head + NEAR_BLOCKS < height;
+    note_end_of_search(watch);
     if (height == 0 || is_far) {
         watch->logged = 0;
+        watch->searched_ms = zclock_mono();
         if (answers && watch->latest_ms > watch->marked_ms) {
             watch->since = watch->mark;
             mark_end_of_log(watch);
         }
     } else if ((!answers || watch->stored >= height) &&
                (is_urgent || zclock_mono() - watch->read_ms >= ASK_SOON_MS / 2)) {
-        watch->read_ms = zclock_mono();
-        node_log_read(&watch->log, watch->since);
+        search_log(watch);
     }
 }
 
@@ -333,6 +350,14 @@ bool agreed_might_pass_height(const struct agent *agent)
             can_halt_be_unseen(agent));
 }
 
+bool agreed_awaits_log(const struct agent *agent)
+{
+    const struct agreed *agreed = agent->upgrade->agreed;
+    const int64_t searched_ms = agreed->watch.searched_ms;
+    return has_loaded_plan(&agreed->record) && agreed->record.sdk != SDK_STAYS &&
+           (searched_ms == 0 || searched_ms < agent->vitals.run.ended_ms);
+}
+
 static void cancel_query(struct agent *agent)
 {
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
@@ -349,6 +374,7 @@ void agreed_node_forget(struct agent *agent)
     node_log_close(&watch->log);
     mark_end_of_log(watch);
     watch->since = watch->mark;
+    watch->searched_ms = watch->marked_ms;
     watch->logged = watch->stored = watch->applied = watch->refusals = 0;
 }
 

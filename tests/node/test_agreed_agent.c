@@ -37,6 +37,7 @@ static struct {
     bool has_exited;
     struct keeper_facts keeper;
     uint64_t head;
+    bool is_log_busy; /* as a journal is, while journalctl runs */
 } world;
 
 static char folder[sizeof FOLDER], before[PATH_MAX];
@@ -57,6 +58,7 @@ STAND_IN(const struct runtime_driver *, runtime_traits, runtime_driver(settings)
 STAND_IN(const char *, runtime_installed, "", ANY)
 STAND_IN(const char *, runtime_version, "", ANY)
 STAND_IN(const struct keeper_facts *, keeper_get_facts, &world.keeper, ANY)
+STAND_IN(bool, node_log_is_reading, world.is_log_busy, ANY)
 STAND_IN(uint64_t, node_height_estimate_head, world.head, ANY)
 
 uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
@@ -244,6 +246,48 @@ static void a_node_that_catches_up_can_halt_between_two_answers(void **state)
     assert_int_equal(record->stage, AGREED_HALTED);
 }
 
+static enum start_answer ask_gate(void)
+{
+    struct start_facts facts = {.is_at_halt_height = false};
+    struct fault why;
+    world.now_ms += 500;
+    agreed_add_start_facts(agent, &facts);
+    const enum start_answer answer = start_decide(&facts);
+    agreed_take_start_answer(agent, answer, &why);
+    return answer;
+}
+
+/* Ends an armed node one block below its height, while its log cannot be searched yet. */
+static void exit_before_log_is_read(const char *last_line)
+{
+    arm_node();
+    answer_with(HEIGHT - 1);
+    poll_after(100);
+    world.is_log_busy = true;
+    write_file("node.log", last_line);
+    show_process(RUNTIME_DOWN, true);
+    agent->node.step = STEP_START;
+    assert_int_equal(ask_gate(), START_NOT_BEFORE_LOG);
+    assert_int_equal(ask_gate(), START_NOT_BEFORE_LOG);
+    world.is_log_busy = false;
+}
+
+static void a_start_waits_for_the_log_that_shows_the_halt(void **state)
+{
+    (void)state;
+    exit_before_log_is_read("INF halting node per configuration height=500 time=0\n");
+    assert_int_equal(ask_gate(), START_NOT_AT_HALT_HEIGHT);
+}
+
+static void a_start_waits_only_once_for_a_log_without_a_halt(void **state)
+{
+    (void)state;
+    exit_before_log_is_read("panic: out of memory\n");
+    assert_int_equal(ask_gate(), START_NOW);
+    world.is_log_busy = true;
+    assert_int_equal(ask_gate(), START_NOW); /* one start asks before and after its hooks */
+}
+
 /* A driver that is about to restart the node does not call it down, so its last answer still
  * counts. */
 static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
@@ -420,6 +464,8 @@ int main(void)
         WITH_AGENT(only_a_real_start_arms_the_node),
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
+        WITH_AGENT(a_start_waits_for_the_log_that_shows_the_halt),
+        WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
         WITH_AGENT(a_node_that_has_crashed_long_before_the_height_can_start),
         WITH_AGENT(after_a_silent_exit_only_a_restart_starts_the_node),
