@@ -169,6 +169,8 @@ static enum verdict find_failure(const struct verdict_account *account,
 {
     bool migrates = !evidence->has_opened && !sight->has_signed &&
                     !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
+    /* The end of a migration does not make the data fit the previous version again. */
+    bool might_have_migrated = migrates || evidence->has_opened_late;
     if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
         return VERDICT_WRONG_HASH;
     if (sight->has_failed_alone && sight->chain != VERDICT_CHAIN_HALTED &&
@@ -182,7 +184,7 @@ static enum verdict find_failure(const struct verdict_account *account,
         return VERDICT_NO_PROGRESS;
     if (!verdict_is_over_budget(account, evidence, sight))
         return VERDICT_OPEN;
-    return migrates && !sight->has_backup ? VERDICT_IN_DANGER : VERDICT_OVER_BUDGET;
+    return might_have_migrated && !sight->has_backup ? VERDICT_IN_DANGER : VERDICT_OVER_BUDGET;
 }
 
 /* Returns whether the validator's signatures are enough for the version to pass. Those of other
@@ -211,6 +213,8 @@ static bool has_signed_enough(const struct verdict_account *account,
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
                            const struct verdict_sight *sight)
 {
+    if (sight->answers && !evidence->has_opened && !sight->has_signed)
+        evidence->has_opened_late = verdict_is_over_budget(account, evidence, sight);
     note_progress(evidence, sight);
     note_sync(evidence, sight);
     enum verdict failure = find_failure(account, evidence, sight);

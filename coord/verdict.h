@@ -14,7 +14,8 @@
  *     it signs far less than before                       that was one outage
  *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted, or it
  *                                                         answers, was installed during a halt, and no one is seen ahead
- *     it misses a block and the budget is used up         it migrates, and there is no backup to return to
+ *     it misses a block and the budget is used up         there is no backup to return to, and it migrates or has opened its RPC
+ *                                                         only after the budget's end
  *
  * Progress is a rising height of the node, or a signing state that keeps the chain's pace or gains
  * on it (signing_pace.h). Until the node opens its RPC or signs, work of its processes counts too,
@@ -42,7 +43,7 @@
 enum verdict {
     VERDICT_OPEN,
     VERDICT_PASSED,
-    VERDICT_IN_DANGER, /* the budget is used up, and the migration is left alone */
+    VERDICT_IN_DANGER, /* the budget is used up, and what might have migrated is left alone */
     VERDICT_WRONG_HASH,
     VERDICT_SIGNS_NOTHING,
     VERDICT_SIGNS_TOO_LITTLE,
@@ -99,6 +100,7 @@ struct verdict_sight {
 struct verdict_evidence {
     struct instant progress; /* the latest */
     bool has_opened;         /* its RPC has answered */
+    bool has_opened_late;    /* the budget was used up by then */
     uint64_t height;
     struct instant in_sync; /* when it last was; 0: never */
     struct instant period;  /* since when it has stayed in sync; 0: it has not */

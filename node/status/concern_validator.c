@@ -289,7 +289,8 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
 {
     bool turn = is_paused_for_turn(agent);
     struct instant since;
-    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER) {
+    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER &&
+        !agent->guard.trial.evidence.has_opened) {
         report_slow_migration(agent, all);
         return;
     }
