@@ -540,13 +540,14 @@ static void try_home(const struct file_trial *trial, const char *validator)
 
 /* A node writes out the journals of its databases when it starts. One that a supervisor runs might
  * be root, for whom blocks are reserved. */
-static void check_room_for_start(struct finding *finding, const struct settings *settings,
-                                 const char *home)
+void check_room_for_start(struct finding *finding, const struct settings *settings)
 {
+    const char *home = place_home(settings);
     const uint64_t least_bytes = 1 << 20;
     char data[PATH_MAX];
     struct statvfs disk;
-    if (statvfs(text_fit(data, sizeof data, "%s/data", home), &disk) != 0 || disk.f_blocks == 0)
+    if (!home || statvfs(text_fit(data, sizeof data, "%s/data", home), &disk) != 0 ||
+        disk.f_blocks == 0)
         return;
     bool has_reserve = !runtime_driver(settings)->is_parent || geteuid() == 0;
     uint64_t free_bytes = (uint64_t)(has_reserve ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
@@ -579,8 +580,6 @@ void check_node_files(struct finding *finding, const struct settings *settings,
             "the node's user %s cannot reach %s, which the node opens when it starts: "
             "a folder above it is closed (`%s`)",
             rights_name_user(trial.user), text_brief(home).text, shell_write_line(&show, line));
-    if (how.is_by_agent) /* `stagger check` has a line for the disks */
-        check_room_for_start(finding, settings, home);
     RIGHTS_OF(trial.user);
     if (geteuid() == trial.user.uid)
         try_home(&trial, how.validator);

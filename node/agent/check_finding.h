@@ -51,6 +51,9 @@ struct file_check {
     bool is_by_agent, has_signing_copy;
 };
 
+/* Adds a failure if the disk of the node's data is too full for a start. */
+void check_room_for_start(struct finding *finding, const struct settings *settings);
+
 /* Returns whether a hook or script of the operator's runs before the node's next start. */
 bool check_has_repairing_script(const struct settings *settings);
 

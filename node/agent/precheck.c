@@ -34,6 +34,7 @@ static struct finding check_home(const struct agent *agent, bool is_full)
                      !settings_bool(settings, SETTING_RUNTIME_SIGNS_ON) &&
                      (runtime_driver(settings)->is_parent || agent->guard.key.is_local);
     check_node_syntax(&worst, settings);
+    check_room_for_start(&worst, settings);
     check_node_files(
         &worst, settings,
         (struct file_check){.validator = needs_key ? agent->node.facts.validator : "",

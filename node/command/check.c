@@ -450,6 +450,7 @@ static void check_free_space(struct host_check *check, const struct settings *se
         else
             add_finding(check, TOPIC_DISK, RESULT_OK, "%s", figures);
     }
+    check_room_for_start(&check->findings[TOPIC_DISK], settings);
     if (!has_node)
         add_with_command(check, TOPIC_DISK, RESULT_UNKNOWN,
                          "not checked, as the node's data cannot be found: `stagger setup "
