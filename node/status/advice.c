@@ -120,14 +120,21 @@ struct advice_text advise_stop_by_hand(const struct agent *agent)
     int pid = agent->runtime && runtime_traits(agent->runtime)->is_parent
                   ? runtime_pid(agent->runtime)
                   : 0;
-    struct advice_text said = {
-        "you can stop the node now; run `stagger unpause` when it is running again"};
+    /* Work on a node that does not sign begins without a pause. */
+    const char *cost = agent_is_ready(agent) && !agent_is_follower(agent) && agent_in_set(agent)
+                           ? "the validator stays in the set, and misses blocks; "
+                           : "";
+    struct advice_text said;
     char line[SHELL_TEXT_MAX];
-    if (pid == 0)
+    if (pid == 0) {
+        text_fit(said.text, sizeof said.text,
+                 "%syou can stop the node now; run `stagger unpause` when it is running again",
+                 cost);
         return said;
+    }
     /* In a maintenance, the agent stops only a node that answers. */
     text_fit(said.text, sizeof said.text,
-             "you can stop the node now, by `%s`; `stagger unpause` starts it again",
+             "%syou can stop the node now, by `%s`; `stagger unpause` starts it again", cost,
              agent->core.node.reachable ? write_stop_command(agent, line)
                                         : text_fit(line, sizeof line, "kill %d", pid));
     return said;
