@@ -316,6 +316,17 @@ int watch_print_get_status(const json_t *rows)
 
 /* --- the page --- */
 
+/* Returns whether the upgrade needs this node's operator. A node that is not ready can also wait
+ * for its agent, which only a checklist tells. */
+static bool has_upgrade_task(const json_t *row)
+{
+    const json_t *items = get_checklist_rows(row);
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (strcmp(in_text(json_array_get(items, i), "level"), "task") == 0)
+            return true;
+    return json_array_size(items) == 0 && watch_row_is_unready(row);
+}
+
 void watch_print_add_words(json_t *rows)
 {
     static const char *const words[] = {"ready", "not ready", "not known to be ready",
@@ -324,6 +335,7 @@ void watch_print_add_words(json_t *rows)
         json_t *row = json_array_get(rows, i);
         json_set(row, "word", json_string(name_state(row)));
         json_set(row, "leads_with_difference", json_boolean(is_difference_worst(row)));
+        json_set(row, "has_upgrade_task", json_boolean(has_upgrade_task(row)));
         if (json_object_get(row, "upgrade"))
             json_set(row, "readiness", json_string(name_readiness(row, words)));
         if (*get_shown_remedy(row))
