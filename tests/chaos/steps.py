@@ -87,11 +87,12 @@ async def install_version(
     current = (TREE / "current").resolve()
     if in_place and host.driver.agent_runs_node and current.parent.name == "upgrades":
         target = current.name
-        if (
-            await host.type(f"stagger upgrade prepare --name {target} --file {host.download(new)}")
-        ).status != 0:
+        line = f"stagger upgrade prepare --name {target} --file {host.download(new)}"
+        command = await host.type(line)
+        if command.status == 0 or command.placed:  # a kill can come after the file is in place
+            host.history.targets[target] = new.name
+        if command.status != 0:
             return
-        host.history.targets[target] = new.name
     else:
         target = host.stage(new)
     await asyncio.gather(

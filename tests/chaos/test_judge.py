@@ -450,6 +450,22 @@ def test_wait_returns_when_it_is_done(history, line, status, ended_at, kind):
     assert kind in list_kinds(history, "requests-end")
 
 
+@pytest.mark.parametrize(
+    ("panic", "has_signed", "is_fair"),
+    [("nil pointer", False, True), ("nil pointer", True, False), ("", False, False)],
+)
+def test_pause_leaves_the_set_as_it_is_only_after_a_failed_return(
+    history, panic, has_signed, is_fair
+):
+    change_blocks(history, 660, in_set=False, signed=False)
+    change_blocks(history, 680, in_set=True, signed=has_signed)
+    start_node(history, 690, PATCH)
+    history.runs[-2].panic = panic
+    type_command(history, 699, "pause --wait", ended_at=700)
+    kind = "`pause --wait` has succeeded, and the validator is in the set"
+    assert (kind not in list_kinds(history, "requests-end")) == is_fair
+
+
 def test_signing_state_stays_above_what_the_agent_has_watched(history):
     history.inventories = [Inventory(300, True, True, 1, [], [], (50, 0, 3))]
     start_node(history, 900, OLD, signed=40)

@@ -266,6 +266,7 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
         or run.last_block < blocks[-1].height - 2
     ):
         return None
+    awaits_repair = any(one.get("code") == "turn-held" for one in status.answer["concerns"])
     return Violation(
         status.at,
         ENDLESS_REQUEST,
@@ -280,6 +281,7 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
             "blocks-missed",
             "outage",
             "hook-fault",
+            *(("no-room",) if awaits_repair else ()),
         ),
     )
 
@@ -308,6 +310,16 @@ def list_hanging_waits(history: History) -> Violations:
                 break
 
 
+def is_validator_dead(history: History, at: float) -> bool:
+    """Returns whether it has missed six blocks, or its node has failed on the way back from a turn:
+    it has been out of the set, and has not signed since."""
+    blocks = history.find_blocks(0, at)
+    signed_at = max((block.at for block in blocks if block.signed), default=0)
+    left_at = min((one.at for one in blocks if one.at > signed_at and not one.in_set), default=at)
+    has_failed = any(run.panic and left_at < run.ended_at <= at for run in history.runs)
+    return has_failed or all(block.missed for block in blocks[-6:])
+
+
 def list_undone_work(history: History, command: Command) -> Iterator[str]:
     """Yields what a `--wait` that has succeeded has left undone. A block shows a change of the set
     only two blocks later, and a halted chain takes no pause. A pause that ends an owed start takes
@@ -330,7 +342,7 @@ def list_undone_work(history: History, command: Command) -> Iterator[str]:
         and all(block.in_set for block in near)
         and was_moving
         and not was_left_down
-        and not all(block.missed for block in history.find_blocks(0, at)[-6:])
+        and not is_validator_dead(history, at)
     ):
         yield "the validator is in the set"
     if (
