@@ -34,6 +34,11 @@ void verdict_count_block(struct verdict_account *account, struct verdict_evidenc
         evidence->longest_run = evidence->run;
 }
 
+static bool is_budget_used_up(const struct verdict_account *account, uint64_t unseen)
+{
+    return account->budget != VERDICT_NO_BUDGET && account->missed + unseen >= account->budget;
+}
+
 /* Unseen blocks count as missed, because a version that keeps the node down also keeps the agent
  * from reading blocks. Waiting to see them would mean waiting until the validator is jailed. A
  * signing state that keeps the chain's pace shows that the node is not missing them now.
@@ -47,8 +52,8 @@ bool verdict_is_over_budget(const struct verdict_account *account,
 {
     uint64_t unseen = sight->is_signing_state_rising ? 0 : sight->unseen;
     bool is_missing = unseen > 0 || !evidence->has_signed_last;
-    return account->budget != VERDICT_NO_BUDGET && sight->is_in_set && is_missing &&
-           sight->chain != VERDICT_CHAIN_HALTED && account->missed + unseen >= account->budget;
+    return sight->is_in_set && is_missing && sight->chain != VERDICT_CHAIN_HALTED &&
+           is_budget_used_up(account, unseen);
 }
 
 /* --- collecting evidence --- */
@@ -214,7 +219,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
                            const struct verdict_sight *sight)
 {
     if (sight->answers && !evidence->has_opened && !sight->has_signed)
-        evidence->has_opened_late = verdict_is_over_budget(account, evidence, sight);
+        evidence->has_opened_late = is_budget_used_up(account, sight->unseen);
     note_progress(evidence, sight);
     note_sync(evidence, sight);
     enum verdict failure = find_failure(account, evidence, sight);

@@ -257,7 +257,8 @@ static struct verdict_sight observe_second(struct trial_world *world, enum behav
                       (answers && !world->has_opened);
     world->height += rises;
     world->stalled_s = progresses ? 0 : world->stalled_s + 1;
-    world->has_opened_late |= answers && !world->has_opened && world->missed >= world->account.budget;
+    uint64_t lost = world->others_sign ? world->unseen : world->missed; /* for all that is known */
+    world->has_opened_late |= answers && !world->has_opened && lost >= world->account.budget;
     world->has_opened |= answers;
     world->outages += world->was_in_sync && !is_in_sync(behaviour);
     world->was_in_sync = is_in_sync(behaviour);
@@ -291,8 +292,9 @@ static void check_verdict(const struct trial_world *world, enum behaviour behavi
     bool fails = verdict_has_failed(verdict), is_spared = verdict == VERDICT_IN_DANGER;
     require_invariant(fails || is_spared || !misses || world->missed < budget, "never-jailed",
                       "the budget is used up, and the version stays");
-    require_invariant(!is_spared || (!world->has_backup && (!world->has_opened || world->has_opened_late)), "never-jailed",
-                      "a version is spared that could be undone");
+    require_invariant(!is_spared ||
+                          (!world->has_backup && (!world->has_opened || world->has_opened_late)),
+                      "never-jailed", "a version is spared that could be undone");
     require_invariant(fails || world->stalled_s <= LIMIT_S + 1, "never-jailed",
                       "a version stays without progress");
     require_invariant(fails || behaviour != HAS_WRONG_HASH, "never-jailed",

@@ -257,12 +257,13 @@ static enum start_answer ask_gate(void)
     return answer;
 }
 
-/* Ends an armed node one block below its height, while its log cannot be searched yet. */
+/* Ends an armed node near its height, while its log cannot be searched yet. */
 static void exit_before_log_is_read(const char *last_line)
 {
     arm_node();
-    answer_with(HEIGHT - 1);
+    answer_with(HEIGHT - 50);
     poll_after(100);
+    world.now_ms += 500;
     world.is_log_busy = true;
     write_file("node.log", last_line);
     show_process(RUNTIME_DOWN, true);
