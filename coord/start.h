@@ -47,7 +47,7 @@ struct start_facts {
     bool is_change_unfinished; /* of the data, or the previous version has yet to return */
     bool is_data_in_use;       /* a node that is not the driver's holds the databases */
     bool is_at_halt_height;    /* its settings have stopped it, and a start would take it further */
-    bool awaits_log;           /* which is being searched for that halt */
+    bool awaits_log;           /* its log has yet to be searched for a halt */
     bool is_too_early;         /* for its double_sign_check_height */
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */

@@ -61,7 +61,7 @@ static void on_log_ended(void *owner, const struct docker_reply *reply)
 {
     struct exit_reason *reader = owner;
     struct fault text = reader->text;
-    (void)reply; /* some logs cannot be read */
+    reader->is_unread = !reply->ok;
     add_log_byte(reader, '\n');
     if (node_words_lack_crash(&reader->words) && reader->lines < CRASH_LINES &&
         !reader->line_read) {

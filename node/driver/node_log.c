@@ -115,7 +115,8 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms);
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
-    (void)ok, (void)text; /* a user who is not allowed to read the journal gets no lines */
+    (void)text; /* a user who is not allowed to read the journal gets no lines */
+    log->has_failed = !ok;
     log->errand = NULL;
     scan_journal_output(log);
     if (node_words_lack_crash(&log->words) && !log->is_far_back) {
@@ -167,6 +168,7 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
     struct fault unused;
     (void)!file_remove(log->dir, name_journal_output(log));
     log->errand = errand_run(&config, &unused);
+    log->has_failed |= !log->errand;
 }
 
 /* Passes the failure found in the container's log, if any, to the owner once the log has ended. */
@@ -174,6 +176,7 @@ static void on_container_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
     (void)ok, (void)text;
+    log->has_failed = log->container->is_unread;
     log->done(log->owner, &log->found);
 }
 
@@ -184,6 +187,7 @@ static void start_container_scan(struct node_log *log, int64_t since_ms)
     if (!log->docker)
         log->docker = docker_create(log->loop, settings_text(log->settings, SETTING_DOCKER_SOCKET),
                                     PATIENCE_MS, &unused);
+    log->has_failed |= !log->docker;
     if (!log->docker)
         return;
     if (!log->container)
@@ -226,4 +230,5 @@ void node_log_close(struct node_log *log)
     docker_destroy(&log->docker);
     free(log->container);
     log->container = NULL;
+    log->has_failed = false;
 }

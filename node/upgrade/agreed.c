@@ -72,11 +72,15 @@ static struct agent_reason explain_unseen_halt(const struct agent *agent)
 {
     bool has_exited = agreed_has_exited_silently(agent);
     struct agent_reason why =
-        reason_format(AGREED_TROUBLE, true, "%s",
-                      has_exited ? "the node has exited, and its log_level hides whether it has "
-                                   "halted at that height"
-                                 : "the node does not answer, and might have halted at that "
-                                   "height unseen, since process.log is not set");
+        has_exited ? reason_format(AGREED_TROUBLE, true,
+                                   "the node has exited, and its log_level hides whether it has "
+                                   "halted at that height")
+                   : reason_format(AGREED_TROUBLE, true,
+                                   "the node does not answer, and might have halted at that "
+                                   "height unseen, since %s",
+                                   agent->upgrade->agreed->watch.log.has_failed
+                                       ? "its log cannot be read"
+                                       : "process.log is not set");
     why = reason_advise(
         why, advice_mention(SHELL_LINE("stagger", "upgrade", "go"), "%s, install the new version",
                             has_exited ? "if it has reported no error"

@@ -328,11 +328,12 @@ bool agreed_has_exited_silently(const struct agent *agent)
 }
 
 /* Returns whether the node can have come to its halt, and the agent has no log that would show
- * it. */
+ * it, or has failed to read that. */
 static bool can_halt_be_unseen(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    return has_loaded_plan(&agreed->record) && !node_log_is_available(&agreed->watch.log) &&
+    const struct node_log *log = &agreed->watch.log;
+    return has_loaded_plan(&agreed->record) && (!node_log_is_available(log) || log->has_failed) &&
            has_height_come(agent) && !is_height_out_of_reach(agent);
 }
 

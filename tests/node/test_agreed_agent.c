@@ -289,6 +289,17 @@ static void a_start_waits_only_once_for_a_log_without_a_halt(void **state)
     assert_int_equal(ask_gate(), START_NOW); /* one start asks before and after its hooks */
 }
 
+static void a_log_that_cannot_be_read_does_not_rule_a_halt_out(void **state)
+{
+    (void)state;
+    exit_before_log_is_read("");
+    world.head = HEIGHT;
+    agent->upgrade->agreed->watch.log.has_failed = true;
+    assert_int_equal(ask_gate(), START_NOT_AT_HALT_HEIGHT);
+    agent->upgrade->agreed->watch.log.has_failed = false;
+    assert_int_equal(ask_gate(), START_NOW);
+}
+
 /* A driver that is about to restart the node does not call it down, so its last answer still
  * counts. */
 static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
@@ -466,6 +477,7 @@ int main(void)
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
         WITH_AGENT(a_start_waits_for_the_log_that_shows_the_halt),
+        WITH_AGENT(a_log_that_cannot_be_read_does_not_rule_a_halt_out),
         WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
         WITH_AGENT(a_node_that_has_crashed_long_before_the_height_can_start),
