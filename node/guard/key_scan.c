@@ -582,14 +582,15 @@ static void add_witness(const struct source *source, uint64_t foreign_at, struct
         sight->quiet = quiet;
 }
 
-static bool are_answers_from_before_stall(const struct key_scan *scan)
+/* Each source counts by itself, since the first to answer can have stood still with this host. */
+static bool has_answer_from_before_stall(const struct key_scan *scan)
 {
-    int64_t latest_ms = 0;
-    for (uint32_t i = 1; i < scan->count; i++)
-        if (scan->sources[i].seen.answered_ms > latest_ms)
-            latest_ms = scan->sources[i].seen.answered_ms;
-    return latest_ms != 0 && stall_has_come_since(latest_ms) &&
-           stall_measure_awake_ms(latest_ms) < ALIVE_MS;
+    for (uint32_t i = 1; i < scan->count; i++) {
+        const int64_t at_ms = scan->sources[i].seen.answered_ms;
+        if (at_ms != 0 && stall_has_come_since(at_ms) && stall_measure_awake_ms(at_ms) < ALIVE_MS)
+            return true;
+    }
+    return false;
 }
 
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at)
@@ -598,7 +599,7 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
     struct instant shown[SOURCES_MAX] = {scan->wish.own_time};
     const struct sources all = {shown, scan->count, {zclock_time()}, scan->wish.pace_ms};
     uint64_t lowest_head = UINT64_MAX;
-    sight.is_from_before_stall = are_answers_from_before_stall(scan);
+    sight.is_from_before_stall = has_answer_from_before_stall(scan);
     for (uint32_t i = 1; i < scan->count; i++)
         if (!scan->sources[i].is_listed_twice)
             shown[i] = scan->sources[i].seen.head_time;
