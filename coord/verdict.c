@@ -218,7 +218,7 @@ static bool has_signed_enough(const struct verdict_account *account,
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
                            const struct verdict_sight *sight)
 {
-    if (sight->answers && !evidence->has_opened && !sight->has_signed)
+    if (sight->answers && !evidence->has_opened)
         evidence->has_opened_late = is_budget_used_up(account, sight->unseen);
     note_progress(evidence, sight);
     note_sync(evidence, sight);

@@ -100,7 +100,7 @@ struct verdict_sight {
 struct verdict_evidence {
     struct instant progress; /* the latest */
     bool has_opened;         /* its RPC has answered */
-    bool has_opened_late;    /* the budget was used up by then */
+    bool has_opened_late;    /* the budget was used up at its first answer */
     uint64_t height;
     struct instant in_sync; /* when it last was; 0: never */
     struct instant period;  /* since when it has stayed in sync; 0: it has not */

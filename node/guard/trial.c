@@ -363,7 +363,8 @@ static bool can_step_be_undone(const struct agent *agent)
 static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    bool migrates = agent->core.memory.step == STEP_START && !sight->has_backup && sight->works;
+    bool migrates = agent->core.memory.step == STEP_START && !sight->has_backup &&
+                    (sight->works || trial->evidence.has_opened_late);
     return can_step_be_undone(agent) && !migrates && !start_is_delayed(agent->guard.answer) &&
            verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
 }

@@ -122,7 +122,7 @@ struct advice_text advise_stop_by_hand(const struct agent *agent)
                   : 0;
     /* Work on a node that does not sign begins without a pause. */
     const char *cost = agent_is_ready(agent) && !agent_is_follower(agent) && agent_in_set(agent)
-                           ? "the validator stays in the set, and misses blocks; "
+                           ? "the validator stays in the set; "
                            : "";
     struct advice_text said;
     char line[SHELL_TEXT_MAX];
@@ -187,6 +187,10 @@ struct advice advise_undo(const struct agent *agent)
         return advice_mention(SHELL_LINE("stagger", "cancel"),
                               "it is busy and may be converting its data, of which there is no "
                               "backup; if it converts none, restore the previous version");
+    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER &&
+        agent->guard.trial.evidence.has_opened_late)
+        sentence = "the agent keeps this version, since there is no backup; only if it has "
+                   "converted no data, restore the previous one";
     const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
     return advice_exists(&cancel) && !is_queued
                ? cancel
