@@ -549,8 +549,10 @@ void check_room_for_start(struct finding *finding, const struct settings *settin
     if (!home || statvfs(text_fit(data, sizeof data, "%s/data", home), &disk) != 0 ||
         disk.f_blocks == 0)
         return;
-    bool has_reserve = !runtime_driver(settings)->is_parent || geteuid() == 0;
-    uint64_t free_bytes = (uint64_t)(has_reserve ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+    uint64_t free_bytes = (uint64_t)disk.f_bavail * disk.f_frsize;
+    if (free_bytes < least_bytes &&
+        (!runtime_driver(settings)->is_parent || find_node_user(settings, home).uid == 0))
+        free_bytes = (uint64_t)disk.f_bfree * disk.f_frsize;
     if (free_bytes < least_bytes || (disk.f_files > 0 && disk.f_ffree == 0))
         finding_add(finding, RESULT_FAILED, "the disk of %s is full: make room there",
                     text_brief(data).text);

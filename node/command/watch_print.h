@@ -13,7 +13,8 @@ void watch_print_lines(const json_t *rows, FILE *out);
 void watch_print_screen(const json_t *rows, uint32_t columns, uint32_t lines, FILE *out);
 
 /* Gives each row what the terminal shows of it, so that the page decides none of that: `word`,
- * `readiness`, `leads_with_difference`, and `command` or `has_command_on_host`. */
+ * `readiness`, `has_upgrade_task`, `leads_with_difference`, and `command` or
+ * `has_command_on_host`. */
 void watch_print_add_words(json_t *rows);
 
 /* Returns the exit status of `status --check` for the worst row. */

@@ -349,7 +349,7 @@ class Page(unittest.TestCase):
         def make_agent(name: str, **more: Any) -> dict[str, Any]:
             return answer(name) | {"url": f"http://{name}", "level": "info", "answers": True} | more
 
-        anna = make_agent("anna", checklist={"rows": ROWS})
+        anna = make_agent("anna", checklist={"rows": ROWS}, has_upgrade_task=True)
         self.show({"agents": [make_agent("bert"), make_agent("cleo"), anna]})
         self.browser.evaluate("getSelection().selectAllChildren(document.querySelector('code'))")
         dead = make_agent("bert", answers=False, level="critical", headline="it is gone")
@@ -363,10 +363,8 @@ class Page(unittest.TestCase):
         self.assertEqual(self.read(".gone .strip i"), [])
 
     def test_the_fleet_unfolds_the_first_checklist_that_needs_someone(self) -> None:
-        agents = [
-            answer(name) | {"url": f"http://{name}", "level": "info", "checklist": {"rows": ROWS}}
-            for name in ("anna", "bert")
-        ]
+        task = {"level": "info", "checklist": {"rows": ROWS}, "has_upgrade_task": True}
+        agents = [answer(name) | {"url": f"http://{name}"} | task for name in ("anna", "bert")]
         text = self.show({"agents": agents})
         self.assertEqual(len(re.findall(ROWS_TEXT, text)), 1)
         self.assertRegex(text, r"binary missing\s*vote ok\s*network not known")

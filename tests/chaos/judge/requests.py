@@ -266,7 +266,10 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
         or run.last_block < blocks[-1].height - 2
     ):
         return None
-    awaits_repair = any(one.get("code") == "turn-held" for one in status.answer["concerns"])
+    awaits_room = any(
+        concern.get("code") == "turn-held" and "is full" in concern["text"]
+        for concern in status.answer["concerns"]
+    )
     return Violation(
         status.at,
         ENDLESS_REQUEST,
@@ -281,7 +284,7 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
             "blocks-missed",
             "outage",
             "hook-fault",
-            *(("no-room",) if awaits_repair else ()),
+            *(("no-room",) if awaits_room else ()),
         ),
     )
 
