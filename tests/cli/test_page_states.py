@@ -248,7 +248,8 @@ class Page(unittest.TestCase):
         told["checklist"] = {"name": "v2", "phase": "running", "rows": [row]}
         parts = ("not work here", "no handler", "60 %", "1 more", "that works", BRING)
         parts += ("backup list", "jails it", "version fails", "see above")
-        fleet = {"agents": [told | {"url": "http://anna", "level": "critical"}]}
+        added = {"url": "http://anna", "level": "critical", "has_upgrade_task": True}
+        fleet = {"agents": [told | added]}
         for state, place in ((make_state() | told, "#verdict"), (fleet, "#fleet .verdict")):
             text = self.show(state)
             self.assertEqual(self.read(place), ["CRITICAL: simd v2 does not work here"])
