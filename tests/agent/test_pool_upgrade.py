@@ -25,6 +25,19 @@ def get_node_pid(agent: Agent) -> int:
     return int((agent.net.home_of(agent.number) / "stagger.pid").read_text().split()[1])
 
 
+def restart_and_await_rest(agent: Agent) -> None:
+    """`--wait` would end when the last signature is a minute old, which is a command's limit."""
+    run = agent.status()["node"]["run"]
+    agent.command("reboot", "--now")
+    agent.until(
+        lambda status: (
+            status["node"]["run"] > run
+            and (status["node"]["stage"], status["node"]["course"]) == ("following", "rests")
+        ),
+        "the node is back on a chain that rests",
+    )
+
+
 def get_reason(status: dict[str, Any]) -> str:
     return str((status["why"] or {}).get("code"))
 
@@ -58,7 +71,7 @@ class Turns(Case):
     def test_without_fillers_the_estimate_counts_empty_blocks(self) -> None:
         """The node has restarted, and takes no transaction before its next block."""
         agent = self.start_agent({"chain.others": None})
-        agent.command("reboot", "--now", "--wait")
+        restart_and_await_rest(agent)
         agent.command("reboot")
         for _ in range(12):
             time.sleep(20)
@@ -72,7 +85,7 @@ class Turns(Case):
         self.make_blocks()
         self.stop_others()
         self.start_others(self.home / "cosmovisor/genesis/bin/node")
-        agent.command("reboot", "--now", "--wait")
+        restart_and_await_rest(agent)
         time.sleep(10)
         height, pid = self.net.height(1), get_node_pid(agent)
         agent.command("reboot")
