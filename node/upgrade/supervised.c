@@ -10,13 +10,14 @@
 
 /* Returns whether a node that only the operator's commands know is gone: its RPC is closed, and no
  * process holds its databases. command.health is asked seldom, so it counts only for a node that
- * has not answered since its start. */
+ * has not answered since its start, nor logged that it needs the upgrade. One that keeps exiting for
+ * that can be up at each check. */
 static bool has_unseen_node_exited(const struct agent *agent)
 {
     const struct vitals *vitals = &agent->vitals;
-    bool might_be_starting =
-        vitals->run.answered_ms == 0 && (vitals->process.state == VITALS_PROCESS_UP ||
-                                         vitals_measure_watched_run_ms(vitals) < OPENING_MS);
+    bool might_be_starting = vitals->run.answered_ms == 0 && agent->guard.needed.height == 0 &&
+                             (vitals->process.state == VITALS_PROCESS_UP ||
+                              vitals_measure_watched_run_ms(vitals) < OPENING_MS);
     return vitals->run.is_application_silent && !might_be_starting &&
            !databases_are_locked(agent->upgrade->program.tree.home);
 }
