@@ -18,9 +18,10 @@ GENESIS = HOME / "config/genesis.json"
 # These files can come or go without saying anything about the end.
 IGNORED_FILES = re.compile(
     r""".*\.(ldb|wasm)                             # each start of the node adds a table
-                               | was-validator | concerns | journalctl\.log  # any restart of the agent can remove or create them
+                               | was-validator | concerns                    # any restart of the agent can remove or create them
+                               | journalctl(-exit)?\.log                     # the output of the latest search of a journal
                                | delivery-\w+                                # a kill can cause or prevent a message
-                               | \.draft-\w+                                 # node/base/file.h allows a kill to leave one, which no one reads
+                               | \.draft-[\w.-]+                             # node/base/file.h allows a kill to leave one, which no one reads
                             """,
     re.VERBOSE,
 )
