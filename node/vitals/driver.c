@@ -58,16 +58,18 @@ void writer_take_start(struct agent *agent)
     writer_take_event(agent, (struct vitals_event){.kind = VITALS_START});
 }
 
-/* Where the driver sees no runs, what has answered during the step can be the node before it. Any
- * other driver can have found the node running, as a frozen one, and then its run continues. A new
- * agent has had no answer of that, and goes by its process. */
+/* A driver that has started nothing can have found the node running, as a frozen one, and then its
+ * run continues. A new agent has had no answer of that, and goes by its process. Otherwise, where
+ * the driver sees no runs, what has answered during the step can be the node before it. */
 static void take_successful_start(struct agent *agent, enum coord_step_kind step, int64_t began_ms)
 {
     const struct vitals *vitals = &agent->vitals;
     const bool is_seen =
         vitals->run.answered_ms != 0 || (step == STEP_START && runtime_sees_node(agent->runtime));
     const bool was_running = is_seen && !vitals_has_run_ended(vitals);
-    if (!does_driver_see_runs(agent) || (vitals->run.began_ms < began_ms && !was_running))
+    const bool has_started_nothing =
+        runtime_traits(agent->runtime)->starts && vitals->run.began_ms < began_ms;
+    if (has_started_nothing ? !was_running : !does_driver_see_runs(agent))
         writer_take_event(agent, (struct vitals_event){.kind = VITALS_START});
 }
 
