@@ -220,7 +220,8 @@ class Scene:
         if self.cell.kind == "announced":
             height = f"--height {self.cluster.height}"
             await require(host, f"stagger upgrade prepare --name {NAME} {height} {option}")
-            await require(host, "stagger reboot --now")
+            # That is refused if the agent is already restarting the node to arm it.
+            await host.type("stagger reboot --now")
         elif self.cause == "at-height-no":
             host.stage(version)
         elif option:

@@ -17,6 +17,8 @@ LASTS_S = 240
 # The alert ends within this time: the pause before a node's next start, and a window of 20 blocks.
 # That of a relapse takes RELAPSE_S more.
 END_S = 210
+# Repeated exits stay an error for so long, and the alert stands for their warning after that.
+FRESH_EXIT_S = 120
 
 
 def list_recurring_cells() -> list[tuple[str, dict[str, str]]]:
@@ -40,6 +42,7 @@ async def tell_recurring_story(name: str, host: TroubledHost) -> None:
     _, part, down_s = name.split("/")
     await fail_again_and_again(host, part, int(down_s), UP_S, LASTS_S)
     await asyncio.sleep(END_S * (part != "spare"))  # which has had that time before its return
+    await asyncio.sleep(FRESH_EXIT_S * (part == "crashes"))
     if any(find_end(host.history, page) == FOREVER for page in list_pages(host.history)[1:]):
         await asyncio.sleep(RELAPSE_S)
 
