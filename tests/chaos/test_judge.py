@@ -438,6 +438,21 @@ def test_request_waits_only_for_a_reason(history):
 
 
 @pytest.mark.parametrize(
+    ("lacks_room", "cause", "is_fair"),
+    [
+        (True, "the disk is full", True),
+        (False, "the disk is full", False),
+        (True, "app.toml has an error", False),
+    ],
+)
+def test_request_waits_for_room_only_on_a_full_disk(history, lacks_room, cause, is_fair):
+    history.has_little_room = lacks_room
+    concern = {"code": "turn-held", "kind": "care", "level": "warning", "text": cause}
+    change_statuses(history, 600, errand="reboot", state="WAITING", concerns=[concern])
+    assert (list_kinds(history, "requests-end") == []) == is_fair
+
+
+@pytest.mark.parametrize(
     ("line", "status", "ended_at", "kind"),
     [
         ("unpause --wait", None, FOREVER, "`unpause --wait` hangs while nothing is in progress"),

@@ -220,8 +220,10 @@ class Scene:
         if self.cell.kind == "announced":
             height = f"--height {self.cluster.height}"
             await require(host, f"stagger upgrade prepare --name {NAME} {height} {option}")
-            # That is refused if the agent is already restarting the node to arm it.
-            await host.type("stagger reboot --now")
+            restart = await host.run_line("stagger reboot --now", advised=False)
+            # The agent can be restarting the node to arm it. No other refusal is expected.
+            if restart.status != 0 and "being restarted already" not in restart.output:
+                raise Unreached(f"`stagger reboot --now` succeeds: {restart.output}")
         elif self.cause == "at-height-no":
             host.stage(version)
         elif option:
