@@ -69,7 +69,7 @@ struct key_sight {
     uint32_t quiet;       /* and so many of its latest blocks have no foreign signature */
     /* when the key was last seen in a new block, by a clock that never steps; 0: never */
     int64_t signed_ms;
-    bool is_from_before_stall;  /* a source has answered shortly before one, and none has since */
+    bool is_from_before_stall;  /* a source has answered shortly before one, and not since */
     struct instant signed_time; /* of its latest signature, even in an old block; 0: none */
     bool has_recent_block; /* by source_is_block_recent(), so the next one might only be slow */
 };

@@ -221,7 +221,7 @@ const struct view_pulse *view_pulse(const struct view *view, struct height h);
 /* Returns whether the view knows V(h), which it does for h in (head + 1 - VIEW_BLOCKS_KEPT, head + 1]. */
 bool view_has_set(const struct view *view, struct height h);
 
-/* Whether the validator stands in V(h), which the view must know. */
+/* Returns whether the validator is in V(h), which the view must know. */
 bool view_in_set(const struct view *view, uint32_t validator, struct height h);
 
 /* Whether it belongs to the recent sets: stands in V(head + 1) or stood in one of the 64 sets before it, or in one that

@@ -94,7 +94,7 @@ static void an_alert_protects_only_a_node_that_works(void **state)
     assert_int_equal(coord_may_stop(&w->core, w->view), REASON_NONE);
 }
 
-/* The view is shared, and goes on while a member sleeps. Its host can ask at any time. */
+/* The view is shared, and continues while a member sleeps. Its host can ask at any time. */
 static void a_member_that_lags_behind_the_view_may_not_stop(void **state)
 {
     (void)state;

@@ -17,7 +17,7 @@ LASTS_S = 240
 # The alert ends within this time: the pause before a node's next start, and a window of 20 blocks.
 # That of a relapse takes RELAPSE_S more.
 END_S = 210
-# Repeated exits stay an error for so long, and the alert stands for their warning after that.
+# Repeated exits stay an error for so long. Only then does the alert begin to end.
 FRESH_EXIT_S = 120
 
 
