@@ -46,6 +46,13 @@ static const char *name_way_to_good_data(const struct wording *w)
                                                 : "load a snapshot from after the upgrade";
 }
 
+/* Returns whether chain.others has a node. Without one, a node that is down leaves the agent blind
+ * to the chain. */
+static bool has_other_nodes(const struct agent *agent)
+{
+    return agent->chain && chain_comparison(agent->chain)->count > 1;
+}
+
 /* --- a skipped upgrade --- */
 
 /* Returns the name of the version from before the upgrade, or "". Only a tree of versions has names
@@ -164,6 +171,10 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
     if (diagnosis_allows_snapshot(&w->facts->of))
         problem_advise(problem, advice_say("if the others run the same binary and nothing else "
                                            "helps, load a snapshot from after the upgrade"));
+    else if (w->facts->of.way_back == RETURN_NEVER && !has_other_nodes(w->agent))
+        problem_advise(problem, advice_say("only if the chain still makes blocks without this "
+                                           "node, and the error shows damaged data, %s",
+                                           name_way_to_good_data(w)));
 }
 
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
@@ -415,8 +426,7 @@ static bool might_skip_be_unseen(const struct wording *w)
     enum diagnosis_advice advice = w->diagnosis.advice;
     bool is_voted = !agent->upgrade->timed && !agreed_is_plan(agreed_summarize(agent).record,
                                                               &agent->upgrade->at_height.plan);
-    bool has_others = agent->chain && chain_comparison(agent->chain)->count > 1;
-    return is_voted && !has_others &&
+    return is_voted && !has_other_nodes(agent) &&
            (advice == ADVISE_FIX_BINARY || advice == ADVISE_BRING_BINARY ||
             advice == ADVISE_FIND_CAUSE);
 }

@@ -27,6 +27,7 @@ STARTING_S = 12  # which he gives an agent to start
 TRIES = 2
 ASK_ABOUT_SKIP = "have skipped"
 DAMAGED = "manifest corrupted"
+STEP_FOR_UNSEEN_CHAIN = re.compile(r"; only if the chain still makes blocks[^;]*")
 Deed = Callable[["Operator", re.Match[str]], Awaitable[None]]
 
 
@@ -56,6 +57,8 @@ class Operator:
 
     async def follow_advice(self) -> None:
         text = find_advice(self.record.looks[-1].status)
+        if DAMAGED not in text or not self.scene.cluster.is_continuing():  # as an explorer shows
+            text = STEP_FOR_UNSEEN_CHAIN.sub("", text)
         found = [
             (match, deed) for words, deed in DEEDS.items() for match in re.finditer(words, text)
         ]
