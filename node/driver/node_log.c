@@ -79,6 +79,7 @@ static void on_line(void *owner, const struct node_line *line)
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
+    log->has_failed = file < 0;
     if (!node_line_pass_file(file, since, TAIL_BYTES, on_line, log))
         return;
     if (log->seeks_crash)
@@ -91,8 +92,9 @@ static const char *name_journal_output(const struct node_log *log)
     return log->journal_output ? log->journal_output : JOURNAL_OUTPUT;
 }
 
-/* Reads what journalctl has printed, newest line first, in the order in which the node wrote it. */
-static void scan_journal_output(struct node_log *log)
+/* Reads what journalctl has printed, newest line first, in the order in which the node wrote it.
+ * Returns whether there was anything. */
+static bool scan_journal_output(struct node_log *log)
 {
     size_t size = (size_t)(log->is_far_back ? CRASH_BYTES : TAIL_BYTES);
     char path[PATH_MAX], *text = calloc(1, size + 1);
@@ -100,25 +102,28 @@ static void scan_journal_output(struct node_log *log)
     snprintf(path, sizeof path, "%s/%s", log->dir, name_journal_output(log));
     RIGHTS_OF_AGENT(log->dir);
     int OPENED file = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK);
-    for (ssize_t at = file < 0 ? 0 : read(file, text, size); at-- > 0;) {
+    const ssize_t length = file < 0 ? 0 : read(file, text, size);
+    for (ssize_t at = length; at-- > 0;) {
         if (text[at] == '\n')
             text[at] = '\0';
         else if (at == 0 || text[at - 1] == '\n')
             node_line_pass(text + at, on_line, log);
     }
     free(text);
+    return length > 0;
 }
 
 static void start_journal_scan(struct node_log *log, int64_t since_ms);
 
-/* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */
+/* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. A user
+ * who is not allowed to read the journal gets no lines and no error. So an empty answer counts as a
+ * failure: about a unit that has exited, systemd writes lines of its own. */
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
-    (void)text; /* a user who is not allowed to read the journal gets no lines */
-    log->has_failed = !ok;
+    (void)text;
     log->errand = NULL;
-    scan_journal_output(log);
+    log->has_failed = !scan_journal_output(log) || !ok;
     if (node_words_lack_crash(&log->words) && !log->is_far_back) {
         log->is_far_back = true;
         log->words = (struct node_words){.rank = WORDS_NONE};

@@ -33,7 +33,7 @@ struct node_log {
     node_line_taker *line;      /* gets each line that is read; can be NULL */
     const char *journal_output; /* a file of its own in `dir`, to search next to others; or NULL */
     bool seeks_crash; /* it reads back to the cause of a long stack; not together with `line` */
-    bool has_failed;  /* the latest search of a journal or a container has not come to its end */
+    bool has_failed;  /* the latest search could not read the log, or not to its end */
     /* while it reads */
     struct errand *errand;
     struct docker *docker;

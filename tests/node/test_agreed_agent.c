@@ -294,9 +294,9 @@ static void a_log_that_cannot_be_read_does_not_rule_a_halt_out(void **state)
     (void)state;
     exit_before_log_is_read("");
     world.head = HEIGHT;
-    agent->upgrade->agreed->watch.log.has_failed = true;
+    assert_int_equal(unlink("node.log"), 0);
     assert_int_equal(ask_gate(), START_NOT_AT_HALT_HEIGHT);
-    agent->upgrade->agreed->watch.log.has_failed = false;
+    write_file("node.log", "panic: out of memory\n");
     assert_int_equal(ask_gate(), START_NOW);
 }
 

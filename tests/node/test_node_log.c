@@ -1,10 +1,11 @@
 /* Tests that the newest lines of a unit's journal are read, in their order, from a `journalctl`
- * like that of systemd 239. */
+ * like that of systemd 239, and that a journal which cannot be read is noticed. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include <cmocka.h>
@@ -23,9 +24,16 @@ static const char journalctl[] = "#!/bin/sh\n"
                                  "*) seq 1000 ;;\n"
                                  "esac\n";
 
+/* This is what a user gets who is in no group with access to the journal. */
+static const char closed_journalctl[] =
+    "#!/bin/sh\n"
+    "echo No journal files were opened due to insufficient permissions. >&2\n"
+    "exit 1\n";
+
 struct reading {
     zloop_t *loop;
     long count, last;
+    bool has_failed;
 };
 
 static void on_line(void *owner, const struct node_line *line)
@@ -42,15 +50,15 @@ static void on_done(void *owner, const struct failure_line *found)
     zloop_timer(((struct reading *)owner)->loop, 1, 1, loop_end, NULL);
 }
 
-static void the_newest_lines_are_read(void **state)
+/* Searches a unit's journal once, with this script as `journalctl`. */
+static struct reading read_journal(const char *script)
 {
     char dir[] = "/tmp/stagger-journal-XXXXXX", path[100];
     struct reading reading = {.loop = zloop_new()};
     struct settings *settings = settings_create();
     struct fault fault;
-    (void)state;
     assert_non_null(mkdtemp(dir));
-    assert_true(file_save(dir, "journalctl", journalctl, sizeof journalctl - 1, &fault));
+    assert_true(file_save(dir, "journalctl", script, strlen(script), &fault));
     snprintf(path, sizeof path, "%s/journalctl", dir);
     assert_int_equal(chmod(path, 0700), 0);
     snprintf(path, sizeof path, "%s:/usr/bin:/bin", dir);
@@ -66,17 +74,35 @@ static void the_newest_lines_are_read(void **state)
     node_log_read(&log, node_log_find_end(&log));
     assert_non_null(log.errand);
     zloop_start(reading.loop);
-    assert_int_equal(reading.count, 1000);
-    assert_int_equal(reading.last, 3000);
+    reading.has_failed = log.has_failed;
     node_log_close(&log);
     zloop_destroy(&reading.loop);
     settings_destroy(&settings);
     assert_true(file_remove(dir, "journalctl") && file_remove(dir, "journalctl.log"));
     assert_int_equal(rmdir(dir), 0);
+    return reading;
+}
+
+static void the_newest_lines_are_read(void **state)
+{
+    (void)state;
+    const struct reading reading = read_journal(journalctl);
+    assert_int_equal(reading.count, 1000);
+    assert_int_equal(reading.last, 3000);
+    assert_false(reading.has_failed);
+}
+
+static void a_closed_journal_counts_as_unread(void **state)
+{
+    (void)state;
+    const struct reading reading = read_journal(closed_journalctl);
+    assert_int_equal(reading.count, 0);
+    assert_true(reading.has_failed);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_newest_lines_are_read)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_newest_lines_are_read),
+                                       cmocka_unit_test(a_closed_journal_counts_as_unread)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
