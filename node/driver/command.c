@@ -170,30 +170,12 @@ static void on_health_start(struct command *command, bool ok, const char *text)
     }
 }
 
-/* Returns whether this user can open the lock file of one of the node's databases in `folder`. */
-static bool has_readable_lock(const char *folder)
-{
-    static const char *const names[] = {"application.db", "blockstore.db", "state.db"};
-    char path[PLACE_MAX + sizeof "/application.db/LOCK"];
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (disk_allows(text_fit(path, sizeof path, "%s/%s/LOCK", folder, names[i]), R_OK))
-            return true;
-    return false;
-}
-
-static bool can_see_locks(const char *home)
-{
-    char folder[PLACE_MAX];
-    return has_readable_lock(text_fit(folder, sizeof folder, "%s/data", home)) ||
-           (place_find_db_dir(home, folder) && has_readable_lock(folder));
-}
-
 /* Returns whether the node neither answers nor holds its databases. That outweighs command.health,
  * which might only look at a supervisor or a proxy. Locks that cannot be seen prove nothing. */
 static bool is_node_seen_down(const struct command *command)
 {
     const char *home = place_home(command->settings);
-    return home && command->facts->is_silent && can_see_locks(home) &&
+    return home && command->facts->is_silent && databases_can_see_locks(home) &&
            !databases_are_locked(home) && find_node_pid(command) == 0;
 }
 

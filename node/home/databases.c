@@ -14,6 +14,7 @@
 #include "node/base/lock.h"
 #include "node/base/recent.h"
 #include "node/home/places.h"
+#include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 #define RECENT_MS 1500   /* a caller that asks again gets a late list within this time */
@@ -125,6 +126,24 @@ bool databases_are_locked(const char *home)
 {
     bool unused;
     return probe_home(home, &(struct lock_probe){try_lock, &unused}) > 0;
+}
+
+/* Returns whether this user can open the lock file of one of the node's databases in `folder`. */
+static bool has_readable_lock(const char *folder)
+{
+    static const char *const names[] = {"application.db", "blockstore.db", "state.db"};
+    char path[PLACE_MAX + sizeof "/application.db/LOCK"];
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (disk_allows(text_fit(path, sizeof path, "%s/%s/LOCK", folder, names[i]), R_OK))
+            return true;
+    return false;
+}
+
+bool databases_can_see_locks(const char *home)
+{
+    char folder[PLACE_MAX];
+    return has_readable_lock(text_fit(folder, sizeof folder, "%s/data", home)) ||
+           (place_find_db_dir(home, folder) && has_readable_lock(folder));
 }
 
 /* --- the holder --- */

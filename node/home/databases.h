@@ -22,6 +22,8 @@ bool databases_is_of_node(const char *name);
 /* Returns whether one of the node's databases is locked, even by a process that cannot be seen from
  * here, as in a container. */
 bool databases_are_locked(const char *home);
+/* Returns whether this user can open one of their lock files. Otherwise they always seem free. */
+bool databases_can_see_locks(const char *home);
 
 /* Returns the pid of a process that has locked one of the node's databases, or 0 if /proc/locks
  * shows none. It opens no database, so it needs no right to read them. The agent's loop also gets 0

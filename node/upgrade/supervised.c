@@ -11,15 +11,17 @@
 /* Returns whether a node that only the operator's commands know is gone: its RPC is closed, and no
  * process holds its databases. command.health is asked seldom, so it counts only for a node that
  * has not answered since its start, nor logged that it needs the upgrade. One that keeps exiting for
- * that can be up at each check. */
+ * that can be up at each check. Only the locks tell it from a new version that was started by hand,
+ * and migrates. */
 static bool has_unseen_node_exited(const struct agent *agent)
 {
     const struct vitals *vitals = &agent->vitals;
-    bool might_be_starting = vitals->run.answered_ms == 0 && agent->guard.needed.height == 0 &&
+    const char *home = agent->upgrade->program.tree.home;
+    bool keeps_exiting = agent->guard.needed.height > 0 && databases_can_see_locks(home);
+    bool might_be_starting = vitals->run.answered_ms == 0 && !keeps_exiting &&
                              (vitals->process.state == VITALS_PROCESS_UP ||
                               vitals_measure_watched_run_ms(vitals) < OPENING_MS);
-    return vitals->run.is_application_silent && !might_be_starting &&
-           !databases_are_locked(agent->upgrade->program.tree.home);
+    return vitals->run.is_application_silent && !might_be_starting && !databases_are_locked(home);
 }
 
 /* Returns whether the driver has seen the node exit by itself, and it has not run for long
