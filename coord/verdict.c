@@ -219,7 +219,7 @@ enum verdict verdict_judge(const struct verdict_account *account, struct verdict
                            const struct verdict_sight *sight)
 {
     if (sight->answers && !evidence->has_opened)
-        evidence->has_opened_late = is_budget_used_up(account, sight->unseen);
+        evidence->has_opened_late |= is_budget_used_up(account, sight->unseen);
     note_progress(evidence, sight);
     note_sync(evidence, sight);
     enum verdict failure = find_failure(account, evidence, sight);

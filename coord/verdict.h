@@ -96,11 +96,12 @@ struct verdict_sight {
     bool has_signed; /* its signing state has risen since its start, so any migration is over */
 };
 
-/* What one run of the node has shown. All zero when the node starts, and when the agent does. */
+/* What one run of the node has shown. It is zero when the node starts, and when the agent does,
+ * apart from has_opened_late and has_signed_last, which the agent keeps with the account. */
 struct verdict_evidence {
     struct instant progress; /* the latest */
     bool has_opened;         /* its RPC has answered */
-    bool has_opened_late;    /* the budget was used up at its first answer */
+    bool has_opened_late;    /* the budget was used up at the first answer of a run */
     uint64_t height;
     struct instant in_sync; /* when it last was; 0: never */
     struct instant period;  /* since when it has stayed in sync; 0: it has not */

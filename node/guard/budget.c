@@ -128,6 +128,7 @@ void guard_begin_budget(struct agent *agent)
             : agent_now();
     record->rests_since.ms = 0;
     record->has_signed_last = record->is_unrestored = false;
+    record->has_opened_late = agent->guard.trial.evidence.has_opened_late = false;
 }
 
 void guard_reinstate_budget(struct agent *agent)

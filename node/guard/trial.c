@@ -70,7 +70,8 @@ bool guard_can_roll_back(const struct agent *agent)
 static void reset_evidence(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last};
+    trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last,
+                                                .has_opened_late = trial->record.has_opened_late};
     trial->works = (struct node_progress){.sampled_ms = 0};
     trial->verdict = VERDICT_OPEN;
 }
@@ -401,7 +402,12 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
     struct verdict_account account = trial->record.account;
     if (!has_other_version(agent)) /* a plain restart has no budget and no share to keep */
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
-    return trial->is_proven ? VERDICT_PASSED : verdict_judge(&account, &trial->evidence, sight);
+    if (trial->is_proven)
+        return VERDICT_PASSED;
+    enum verdict verdict = verdict_judge(&account, &trial->evidence, sight);
+    trial->is_unsaved |= trial->record.has_opened_late != trial->evidence.has_opened_late;
+    trial->record.has_opened_late = trial->evidence.has_opened_late;
+    return verdict;
 }
 
 /* Returns a sentence if the new version is of no use however well it follows the chain, or NULL. */

@@ -222,10 +222,10 @@ struct trial_record {
     struct verdict_account account;
     /* as the chain had it when the budget was fixed; each jail changes it */
     struct instant jailed_until;
-    bool has_signed_last;
-    struct height counted;      /* the latest block in the account */
-    struct instant counted_at;  /* blocks are estimated from here on */
-    int64_t block_ms;           /* the chain's pace then, by its blocks; 0: not known */
+    bool has_signed_last, has_opened_late; /* as in the evidence */
+    struct height counted;                 /* the latest block in the account */
+    struct instant counted_at;             /* blocks are estimated from here on */
+    int64_t block_ms;                      /* the chain's pace then, by its blocks; 0: not known */
     struct instant counts_from; /* earlier blocks are not counted; INSTANT_NEVER: it is jailed */
     struct instant rests_since; /* a maintenance has begun; 0: there is none */
     enum backup_health health;  /* of the node before the change */

@@ -187,10 +187,10 @@ struct advice advise_undo(const struct agent *agent)
         return advice_mention(SHELL_LINE("stagger", "cancel"),
                               "it is busy and may be converting its data, of which there is no "
                               "backup; if it converts none, restore the previous version");
-    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER &&
-        agent->guard.trial.evidence.has_opened_late)
-        sentence = "the agent keeps this version, since there is no backup; only if it has "
-                   "converted no data, restore the previous one";
+    if (guard_is_on_trial(agent) && agent->guard.trial.record.has_opened_late && agent->runtime &&
+        !runtime_has_backup(agent->runtime))
+        sentence = "there is no backup, so only if this version has converted no data, restore the "
+                   "previous one";
     const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
     return advice_exists(&cancel) && !is_queued
                ? cancel
