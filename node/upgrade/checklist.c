@@ -369,7 +369,7 @@ static void add_progress_rows(const struct checklist_facts *facts, json_t *rows)
     if (*upgrade->ladder.genesis_file)
         row_add_detail(row, "the genesis has sha256 %s", upgrade->ladder.genesis_file);
     checklist_add_differing_binaries(upgrade, row);
-    if (*upgrade->ladder.transactions)
+    if (*upgrade->ladder.transactions && (facts->node_answers || !facts->takes_transfers))
         row_add(rows, "transfers", ROW_OPEN, facts->takes_transfers ? "accepted" : "closed", "%s",
                 upgrade->ladder.transactions);
 }

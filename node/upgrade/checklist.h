@@ -92,6 +92,7 @@ struct checklist_facts {
     bool waits_for_binary; /* the node has halted at the height, and nothing was tried yet */
     bool is_return;        /* the present attempt is with the old version */
     bool takes_transfers;  /* although the upgrade is not final */
+    bool node_answers;     /* otherwise it takes none, whatever its settings say */
     struct shell_line remedy;
 };
 

@@ -118,6 +118,7 @@ static void describe_halt(const struct agent *agent, struct checklist_facts *fac
     facts->is_left_behind = halt_has_network_left(agent);
     facts->is_return = halt->core.memory.attempt > 0 && !halt_get_attempt(halt).new_program;
     facts->takes_transfers = agent->send.opens.n == 0;
+    facts->node_answers = agent->vitals.run.answers;
     if (agent->gossip) {
         const struct gossip_stats gossip = gossip_stats(agent->gossip);
         facts->is_hidden = gossip.is_hidden;
