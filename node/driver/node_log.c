@@ -116,14 +116,15 @@ static bool scan_journal_output(struct node_log *log)
 static void start_journal_scan(struct node_log *log, int64_t since_ms);
 
 /* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. A user
- * who is not allowed to read the journal gets no lines and no error. So an empty answer counts as a
- * failure: about a unit that has exited, systemd writes lines of its own. */
+ * who is not allowed to read the journal gets no lines and no error. So a search counts as failed
+ * until one has brought a line: about a unit that has exited, systemd writes lines of its own. */
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
     (void)text;
     log->errand = NULL;
-    log->has_failed = !scan_journal_output(log) || !ok;
+    log->is_journal_open |= scan_journal_output(log);
+    log->has_failed = !ok || !log->is_journal_open;
     if (node_words_lack_crash(&log->words) && !log->is_far_back) {
         log->is_far_back = true;
         log->words = (struct node_words){.rank = WORDS_NONE};

@@ -32,8 +32,9 @@ struct node_log {
     void (*done)(void *owner, const struct failure_line *found);
     node_line_taker *line;      /* gets each line that is read; can be NULL */
     const char *journal_output; /* a file of its own in `dir`, to search next to others; or NULL */
-    bool seeks_crash; /* it reads back to the cause of a long stack; not together with `line` */
-    bool has_failed;  /* the latest search could not read the log, or not to its end */
+    bool seeks_crash;     /* it reads back to the cause of a long stack; not together with `line` */
+    bool has_failed;      /* the latest search could not read the log, or not to its end */
+    bool is_journal_open; /* a search has brought lines from it; node_log_close() keeps this */
     /* while it reads */
     struct errand *errand;
     struct docker *docker;
