@@ -189,8 +189,9 @@ struct advice advise_undo(const struct agent *agent)
                               "backup; if it converts none, restore the previous version");
     if (guard_is_on_trial(agent) && agent->guard.trial.record.has_opened_late && agent->runtime &&
         !runtime_has_backup(agent->runtime))
-        sentence = "there is no backup, so only if this version has converted no data, restore the "
-                   "previous one";
+        sentence =
+            "there is no backup, so only if nothing has converted the data since the previous "
+            "version, restore that";
     const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
     return advice_exists(&cancel) && !is_queued
                ? cancel

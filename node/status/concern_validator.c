@@ -289,8 +289,10 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
 {
     bool turn = is_paused_for_turn(agent);
     struct instant since;
-    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER &&
-        !agent->guard.trial.evidence.has_opened) {
+    const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
+    bool migrates =
+        !evidence->has_opened && (!evidence->has_opened_late || agent->node.facts.is_migrating);
+    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER && migrates) {
         report_slow_migration(agent, all);
         return;
     }
