@@ -37,13 +37,13 @@ static void advise_with_log(const struct wording *w, struct advice step, struct 
     problem_advise(problem, remedy_advise_log(w->agent->settings));
 }
 
-/* Returns the step that brings back data which the new version has not touched. */
-static const char *name_way_to_good_data(const struct wording *w)
+/* Returns the step that brings back data which this host's new version has not touched. */
+static const char *name_way_to_good_data(const struct wording *w, enum halt_course course)
 {
     if (!w->agent->runtime || runtime_makes_backups(w->agent->runtime))
         return "restore the backup from before the upgrade";
-    return w->facts->of.course == COURSE_UNSEEN ? "load a snapshot from before the upgrade"
-                                                : "load a snapshot from after the upgrade";
+    return course == COURSE_UNSEEN ? "load a snapshot from before the upgrade"
+                                   : "load a snapshot from after the upgrade";
 }
 
 /* Returns whether chain.others has a node. Without one, a node that is down leaves the agent blind
@@ -108,7 +108,8 @@ static void advise_skip(const struct wording *w, struct problem *problem)
     if (!at_height_is_on_trial(agent))
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot"), "then restart it"));
     else if (vitals_get_application(&agent->vitals)->applied >= w->report->height)
-        problem_advise(problem, advice_say("then %s", name_way_to_good_data(w)));
+        problem_advise(problem,
+                       advice_say("then %s", name_way_to_good_data(w, w->facts->of.course)));
     else
         advise_way_back(w, problem);
 }
@@ -174,7 +175,7 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
     else if (w->facts->of.way_back == RETURN_NEVER && !has_other_nodes(w->agent))
         problem_advise(problem, advice_say("only if the chain still makes blocks without this "
                                            "node, and the error shows damaged data, %s",
-                                           name_way_to_good_data(w)));
+                                           name_way_to_good_data(w, COURSE_CONTINUES)));
 }
 
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep
@@ -203,14 +204,14 @@ static void advise_new_state(const struct wording *w, struct problem *problem)
                   is_brought, problem);
     if (!is_brought) {
         problem_advise(problem, advice_say("its data have the wrong state too, so then %s",
-                                           name_way_to_good_data(w)));
+                                           name_way_to_good_data(w, w->facts->of.course)));
         return;
     }
     problem_advise(problem,
                    advice_mention(SHELL_LINE("stagger", "backup", "restore", "latest"),
                                   "its data have the wrong state, so stop the agent and then the "
                                   "node, and %s",
-                                  name_way_to_good_data(w)));
+                                  name_way_to_good_data(w, w->facts->of.course)));
     problem_advise(problem, runtime_driver(w->agent->settings)->is_parent
                                 ? advice_say("then start the agent")
                                 : advice_mention(SHELL_LINE("stagger", "reboot"),
