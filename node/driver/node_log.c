@@ -75,11 +75,11 @@ static void on_line(void *owner, const struct node_line *line)
 }
 
 /* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything
- * to read. */
+ * to read. The agent's own file can only be missing, as after a clean-up, and then counts as empty. */
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
-    log->has_failed = file < 0;
+    log->has_failed = file < 0 && !runtime_driver(log->settings)->is_parent;
     if (!node_line_pass_file(file, since, TAIL_BYTES, on_line, log))
         return;
     if (log->seeks_crash)
