@@ -231,7 +231,10 @@ class BusyChain(Case):
         (problem,) = [one for one in blocked["concerns"] if one["code"] == "agent-blocked"]
         self.assertEqual(problem["remedy"], "stagger forget")
         self.assertNotIn("`", problem["why"])
-        self.assertIn("`stagger forget`", blocked["waiting_for"])
+        agent.until(  # until its node answers, it waits for that
+            lambda status: "`stagger forget`" in (status.get("waiting_for") or ""),
+            "it waits for the command",
+        )
         poll(lambda: agent.command("forget")[0] == 0, "the agent forgets the old chain", again_s=1)
         agent.until(lambda status: status.get("signing"), "it signs on the new chain")
         self.net.next_blocks(20)
