@@ -107,6 +107,26 @@ static bool select_node_without_agent(struct setup *setup)
     return left == 1;
 }
 
+/* Returns the home of a named configuration whose agent starts the node itself, or NULL if that home
+ * is gone or an option points elsewhere. The search misses such a node while its agent is stopped,
+ * and might find only the ~/.sekaid that any call of the binary leaves. */
+static const char *find_home_to_keep(const struct setup *setup)
+{
+    static const enum setting pointers[] = {SETTING_SYSTEMD_UNIT, SETTING_DOCKER_CONTAINER,
+                                            SETTING_PROCESS_HOME, SETTING_CHAIN_NODE};
+    char path[HOST_PATH_MAX];
+    if (!setup->config_is_named || !setup->before || !runtime_driver(setup->before)->is_parent)
+        return nullptr;
+    for (size_t i = 0; i < sizeof pointers / sizeof *pointers; i++)
+        if (!settings_is_default(setup->given, pointers[i]))
+            return nullptr;
+    const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    if (!home)
+        return nullptr;
+    text_fit(path, sizeof path, "%s/config/config.toml", home);
+    return host_has_path(&setup->host, path) ? home : nullptr;
+}
+
 /* Selects the node to set up: the one on the command line or in the configuration, the only one,
  * the only one without an agent, or the operator's pick. With --node URL it can succeed with
  * `setup->node` NULL. */
@@ -116,6 +136,10 @@ static bool choose_node(struct setup *setup, struct fault *fault)
         return select_node_by_home(setup, fault);
     if (select_matching_node(setup, false) || select_matching_node(setup, true))
         return true;
+    setup->node = NULL;
+    setup->node_home = find_home_to_keep(setup);
+    if (setup->node_home)
+        return select_node_by_home(setup, fault);
     setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;
     if (setup->nodes.count > 1)
         return select_node_without_agent(setup) || setup_ask_node(setup, fault);

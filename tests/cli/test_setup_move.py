@@ -100,6 +100,16 @@ class Moving(Host):
 
 
 class AgentRunsNode(Moving):
+    def test_a_named_file_keeps_a_stopped_node_that_is_not_found(self):
+        self.move()
+        self.assert_follows("--node-home", NEW)
+        for unit in self.root.rglob("noded.service"):
+            unit.unlink()
+        self.make_home("/root/.sekaid", chain="kira-1")
+        before = self.text()
+        self.setup_host("--config", "/" + CONF.lstrip("/"))
+        self.assertEqual((self.list_agents(), self.text()), (["agent.conf"], before))
+
     def test_a_moved_home(self):
         self.move()
         notes = self.assert_follows("--node-home", NEW)
