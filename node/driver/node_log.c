@@ -1,6 +1,7 @@
 #include "node/driver/node_log.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,6 +48,15 @@ bool node_log_is_available(const struct node_log *log)
     return find_log_file(log, path) || keeper == KEEPER_UNIT || keeper == KEEPER_CONTAINER;
 }
 
+bool node_log_is_cleaned_up(const struct node_log *log)
+{
+    char path[PATH_MAX];
+    if (!runtime_driver(log->settings)->is_parent || !find_log_file(log, path))
+        return false;
+    RIGHTS_FOR(path);
+    return access(path, F_OK) != 0 && errno == ENOENT;
+}
+
 struct log_position node_log_find_end(const struct node_log *log)
 {
     char path[PATH_MAX];
@@ -75,11 +85,11 @@ static void on_line(void *owner, const struct node_line *line)
 }
 
 /* Looks for failures in the log's tail after offset `since`, and calls done() if there was anything
- * to read. The agent's own file can only be missing, as after a clean-up, and then counts as empty. */
+ * to read. */
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
-    log->has_failed = file < 0 && !runtime_driver(log->settings)->is_parent;
+    log->has_failed = file < 0;
     if (!node_line_pass_file(file, since, TAIL_BYTES, on_line, log))
         return;
     if (log->seeks_crash)

@@ -48,6 +48,9 @@ struct node_log {
 /* Returns whether the agent knows where the node's output goes. */
 bool node_log_is_available(const struct node_log *log);
 
+/* Returns whether someone has removed the agent's own node.log. The next start creates it again. */
+bool node_log_is_cleaned_up(const struct node_log *log);
+
 /* Returns the present end of the node's output, from which node_log_read() can search later. */
 struct log_position node_log_find_end(const struct node_log *log);
 

@@ -135,11 +135,13 @@ static void note_end_of_search(struct agreed_watch *watch)
         watch->searched_ms = watch->read_ms;
 }
 
-/* Begins a search, unless one is in progress. Only that of a file ends at once. */
-static void search_log(struct agreed_watch *watch)
+/* Begins a search, unless one is in progress. Only that of a file ends at once. The end of a run
+ * leaves lines in a journal, so an empty search after it is a failure, whatever came before. */
+static void search_log(const struct agent *agent, struct agreed_watch *watch)
 {
     if (node_log_is_reading(&watch->log))
         return;
+    watch->log.is_journal_open &= agent->vitals.run.ended_ms <= watch->searched_ms;
     watch->read_ms = zclock_mono();
     node_log_read(&watch->log, watch->since);
     note_end_of_search(watch);
@@ -167,7 +169,7 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
         }
     } else if ((!answers || watch->stored >= height) &&
                (is_urgent || zclock_mono() - watch->read_ms >= ASK_SOON_MS / 2)) {
-        search_log(watch);
+        search_log(agent, watch);
     }
 }
 
@@ -312,13 +314,18 @@ static bool is_node_being_restarted(const struct agent *agent)
     return step == STEP_START ? agent->guard.signing.was_stopped : step != STEP_NONE;
 }
 
+static bool has_node_exited(const struct agent *agent)
+{
+    return agent->vitals.exits.count > 0 || agent->vitals.process.has_exited ||
+           agent->upgrade->agreed->record.has_exited;
+}
+
 bool agreed_has_exited_silently(const struct agent *agent)
 {
     const struct agreed_record *record = &agent->upgrade->agreed->record;
     if (!agent->runtime || is_node_being_restarted(agent) ||
-        agent->vitals.process.state == VITALS_PROCESS_UP || !has_loaded_plan(record))
-        return false;
-    if (agent->vitals.exits.count == 0 && !agent->vitals.process.has_exited && !record->has_exited)
+        agent->vitals.process.state == VITALS_PROCESS_UP || !has_loaded_plan(record) ||
+        !has_node_exited(agent))
         return false;
     bool is_unknown =
         (!agent_is_ready(agent) || vitals_get_answer(&agent->vitals)->is_catching_up) &&
@@ -327,13 +334,21 @@ bool agreed_has_exited_silently(const struct agent *agent)
            !is_height_out_of_reach(agent);
 }
 
-/* Returns whether the node can have come to its halt, and the agent has no log that would show
- * it, or has failed to read that. */
+/* Returns whether the agent has no log that would show a halt, or has failed to read that. A file
+ * that was cleaned up hides nothing if the node is down because it was stopped. */
+static bool is_log_unread(const struct agent *agent)
+{
+    const struct node_log *log = &agent->upgrade->agreed->watch.log;
+    if (!log->has_failed)
+        return !node_log_is_available(log);
+    return agent->vitals.process.state == VITALS_PROCESS_UP || has_node_exited(agent) ||
+           !node_log_is_cleaned_up(log);
+}
+
+/* Returns whether the node can have come to its halt without the agent's knowledge. */
 static bool can_halt_be_unseen(const struct agent *agent)
 {
-    const struct agreed *agreed = agent->upgrade->agreed;
-    const struct node_log *log = &agreed->watch.log;
-    return has_loaded_plan(&agreed->record) && (!node_log_is_available(log) || log->has_failed) &&
+    return has_loaded_plan(&agent->upgrade->agreed->record) && is_log_unread(agent) &&
            has_height_come(agent) && !is_height_out_of_reach(agent);
 }
 

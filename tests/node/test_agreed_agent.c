@@ -300,6 +300,48 @@ static void a_log_that_cannot_be_read_does_not_rule_a_halt_out(void **state)
     assert_int_equal(ask_gate(), START_NOW);
 }
 
+/* Returns the gate's answer for a child without node.log, once the chain is at the height. */
+static enum start_answer ask_after_clean_up(bool has_exited)
+{
+    static const char driver[] = "[runtime]\ndriver = process\n";
+    struct fault fault;
+    if (!settings_read_text(settings, "test", driver, strlen(driver), &fault))
+        fail_msg("%s", fault.text);
+    arm_node();
+    answer_with(HEIGHT - 50);
+    poll_after(100);
+    world.now_ms += 500;
+    world.head = HEIGHT;
+    show_process(RUNTIME_DOWN, has_exited);
+    agent->node.step = STEP_START;
+    return ask_gate();
+}
+
+static void a_removed_log_does_not_hold_a_node_that_was_stopped(void **state)
+{
+    (void)state;
+    assert_int_equal(ask_after_clean_up(false), START_NOW);
+}
+
+static void a_removed_log_holds_a_node_that_has_exited(void **state)
+{
+    (void)state;
+    assert_int_equal(ask_after_clean_up(true), START_NOT_AT_HALT_HEIGHT);
+}
+
+static void a_journal_has_to_show_again_that_it_is_open_after_an_exit(void **state)
+{
+    struct node_log *log = &agent->upgrade->agreed->watch.log;
+    (void)state;
+    log->is_journal_open = true;
+    exit_before_log_is_read("");
+    (void)ask_gate();
+    assert_false(log->is_journal_open);
+    log->is_journal_open = true;
+    (void)ask_gate(); /* as after a hook */
+    assert_true(log->is_journal_open);
+}
+
 /* A driver that is about to restart the node does not call it down, so its last answer still
  * counts. */
 static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
@@ -478,6 +520,9 @@ int main(void)
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
         WITH_AGENT(a_start_waits_for_the_log_that_shows_the_halt),
         WITH_AGENT(a_log_that_cannot_be_read_does_not_rule_a_halt_out),
+        WITH_AGENT(a_removed_log_does_not_hold_a_node_that_was_stopped),
+        WITH_AGENT(a_removed_log_holds_a_node_that_has_exited),
+        WITH_AGENT(a_journal_has_to_show_again_that_it_is_open_after_an_exit),
         WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
         WITH_AGENT(a_node_that_has_crashed_long_before_the_height_can_start),
