@@ -107,26 +107,6 @@ static bool select_node_without_agent(struct setup *setup)
     return left == 1;
 }
 
-/* Returns the home of a named configuration whose agent starts the node itself, or NULL if that home
- * is gone or an option points elsewhere. The search misses such a node while its agent is stopped,
- * and might find only the ~/.sekaid that any call of the binary leaves. */
-static const char *find_home_to_keep(const struct setup *setup)
-{
-    static const enum setting pointers[] = {SETTING_SYSTEMD_UNIT, SETTING_DOCKER_CONTAINER,
-                                            SETTING_PROCESS_HOME, SETTING_CHAIN_NODE};
-    char path[HOST_PATH_MAX];
-    if (!setup->config_is_named || !setup->before || !runtime_driver(setup->before)->is_parent)
-        return nullptr;
-    for (size_t i = 0; i < sizeof pointers / sizeof *pointers; i++)
-        if (!settings_is_default(setup->given, pointers[i]))
-            return nullptr;
-    const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
-    if (!home)
-        return nullptr;
-    text_fit(path, sizeof path, "%s/config/config.toml", home);
-    return host_has_path(&setup->host, path) ? home : nullptr;
-}
-
 /* Selects the node to set up: the one on the command line or in the configuration, the only one,
  * the only one without an agent, or the operator's pick. With --node URL it can succeed with
  * `setup->node` NULL. */
@@ -136,18 +116,23 @@ static bool choose_node(struct setup *setup, struct fault *fault)
         return select_node_by_home(setup, fault);
     if (select_matching_node(setup, false) || select_matching_node(setup, true))
         return true;
+    /* The configured node might be stopped, with a home outside the places that are searched. The
+     * search then finds nothing, or only the ~/.sekaid that any call of the binary leaves. */
+    const bool has_url = !settings_is_default(setup->given, SETTING_CHAIN_NODE);
+    const bool is_file_of_child =
+        setup->config_is_named && setup->before && runtime_driver(setup->before)->is_parent;
     setup->node = NULL;
-    setup->node_home = find_home_to_keep(setup);
-    if (setup->node_home)
-        return select_node_by_home(setup, fault);
+    if (setup->before && (is_file_of_child || (setup->nodes.count == 0 && !has_url)))
+        setup->node_home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    if (setup->node_home && select_node_by_home(setup, fault))
+        return true;
+    if (is_file_of_child && !setup_check_home_is_there(setup, fault))
+        return false;
+    setup->node_home = NULL;
     setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;
     if (setup->nodes.count > 1)
         return select_node_without_agent(setup) || setup_ask_node(setup, fault);
-    if (setup->node || !settings_is_default(setup->given, SETTING_CHAIN_NODE))
-        return true;
-    /* The configured node might be stopped, with a home outside the places that are searched. */
-    setup->node_home = setup->before ? settings_text(setup->before, SETTING_PROCESS_HOME) : NULL;
-    if (setup->node_home && select_node_by_home(setup, fault))
+    if (setup->node || has_url)
         return true;
     if (geteuid() != 0) /* most homes are readable only by their owner */
         return fault_set(

@@ -62,7 +62,8 @@ static void drop_old_homes(struct setup *setup)
 }
 
 /* Returns the new home of an agent that starts its node itself: the one in --process-home, or that
- * of a node which was found after the old home has gone. Returns NULL if there is none. */
+ * of a node which was found after the old home has gone. A named configuration also follows its node
+ * to a copy in which that runs. Returns NULL if there is none. */
 static const char *find_new_home(const struct setup *setup)
 {
     const char *old = settings_text(setup->before, SETTING_PROCESS_HOME);
@@ -72,9 +73,12 @@ static const char *find_new_home(const struct setup *setup)
         text_fit(path, sizeof path, "%s/config/config.toml", given);
         return strcmp(given, old) != 0 && host_has_path(&setup->host, path) ? given : NULL;
     }
-    for (uint32_t i = 0; i < setup->nodes.count && move_is_home_gone(&setup->host, old); i++)
-        if (judge_move(setup, setup->before, &setup->nodes.list[i]) == MOVE_SAME_NODE)
-            return setup->nodes.list[i].home;
+    for (uint32_t i = 0; i < setup->nodes.count; i++) {
+        const struct host_node *node = &setup->nodes.list[i];
+        if ((move_is_home_gone(&setup->host, old) || (setup->config_is_named && node->runs)) &&
+            judge_move(setup, setup->before, node) == MOVE_SAME_NODE)
+            return node->home;
+    }
     return NULL;
 }
 
@@ -272,6 +276,17 @@ static void keep_supervisor(struct setup *setup)
         node->keeper = keeper;
 }
 
+bool setup_check_home_is_there(const struct setup *setup, struct fault *fault)
+{
+    const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    return !home || !move_is_home_gone(&setup->host, home) ||
+           !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
+           fault_set(fault,
+                     "the node's home %.200s is gone: mount its disk, or name its new place with "
+                     "`stagger setup --node-home DIR`",
+                     home);
+}
+
 bool setup_follow_move(struct setup *setup, struct fault *fault)
 {
     if (!setup->before)
@@ -286,10 +301,5 @@ bool setup_follow_move(struct setup *setup, struct fault *fault)
         return setup->before != NULL;
     }
     return !home || !runtime_driver(setup->before)->is_parent || !setup->node ||
-           strcmp(setup->node->home, home) != 0 || !move_is_home_gone(&setup->host, home) ||
-           !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
-           fault_set(fault,
-                     "the node's home %.200s is gone: mount its disk, or name its new place with "
-                     "`stagger setup --node-home DIR`",
-                     home);
+           strcmp(setup->node->home, home) != 0 || setup_check_home_is_there(setup, fault);
 }

@@ -13,6 +13,7 @@ OLD, NEW = "/var/lib/dcl/.node", "/mnt/big/node"
 RECEIVER = "/etc/alerts.url"
 MOUNTED = "/node/cosmovisor/genesis"  # in a container, or a unit with BindPaths=
 KEY = "config/priv_validator_key.json"
+NAMED = ("--config", "/" + CONF.lstrip("/"))
 RECORD = "var/lib/stagger/node-key.sha256"
 
 
@@ -100,15 +101,45 @@ class Moving(Host):
 
 
 class AgentRunsNode(Moving):
-    def test_a_named_file_keeps_a_stopped_node_that_is_not_found(self):
+    def hide_node(self):
+        """Leaves the node where setup does not search, and an unused home where it does."""
         self.move()
         self.assert_follows("--node-home", NEW)
         for unit in self.root.rglob("noded.service"):
             unit.unlink()
         self.make_home("/root/.sekaid", chain="kira-1")
+
+    def test_a_named_file_keeps_a_stopped_node_that_is_not_found(self):
+        self.hide_node()
+        for words in ((), ("--process-home", NEW), ("--node", "http://127.0.0.1:36657")):
+            self.setup_host(*NAMED, *words)
+            settings = self.conf()
+            self.assertEqual(self.list_agents(), ["agent.conf"])
+            self.assertEqual(
+                (settings["process.home"], settings["runtime.driver"], settings["chain.kind"]),
+                (NEW, "process", "cosmos"),
+            )
+
+    def test_a_named_file_waits_for_the_disk_of_its_node(self):
+        self.hide_node()
         before = self.text()
-        self.setup_host("--config", "/" + CONF.lstrip("/"))
-        self.assertEqual((self.list_agents(), self.text()), (["agent.conf"], before))
+        self.path(NEW).rename(self.path("/mnt/big/unmounted"))
+        self.assertIn("stagger setup --node-home DIR", self.setup_host(*NAMED, status=1).err)
+        self.assertEqual(self.text(), before)
+
+    def test_a_named_file_can_be_given_a_different_node(self):
+        self.hide_node()
+        self.setup_host(*NAMED, "--node-home", "/root/.sekaid", "--user", "dcl")
+        self.assertNotIn(NEW, self.text())
+
+    def test_a_named_file_follows_its_node_to_the_copy_in_which_it_runs(self):
+        self.copy()
+        for unit in self.root.rglob("noded.service"):
+            unit.unlink()
+        self.put("proc/77/cmdline", f"/usr/bin/noded\0start\0--home\0{NEW}\0".encode())
+        self.put("proc/77/status", "Name:\tnoded\nUid:\t0\t0\t0\t0\n")
+        self.setup_host(*NAMED)
+        self.assertEqual(self.conf()["process.home"], NEW)
 
     def test_a_moved_home(self):
         self.move()
