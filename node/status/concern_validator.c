@@ -291,7 +291,7 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
     struct instant since;
     const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
     bool migrates =
-        !evidence->has_opened && (!evidence->has_opened_late || agent->node.facts.is_migrating);
+        !evidence->has_opened && (!evidence->has_opened_late || guard_is_node_migrating(agent));
     if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER && migrates) {
         report_slow_migration(agent, all);
         return;

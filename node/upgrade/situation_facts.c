@@ -495,7 +495,7 @@ static enum halt_way_back find_way_back(const struct agent *agent,
 /* Returns why the attempt's node exits or hangs. Its exits are counted until its next
  * block, so they are past if it has stayed up for a while, and answers or migrates. The ladder
  * also counts the steps that have failed before its start, and the exits for lack of a signer,
- * which a node that answers has found. */
+ * which a node that answers or loads its data has found. */
 static struct node_trouble explain_attempt_failure(const struct agent *agent,
                                                    const struct halt_summary *summary)
 {
@@ -504,8 +504,8 @@ static struct node_trouble explain_attempt_failure(const struct agent *agent,
                                               : guard_is_node_migrating(agent));
     bool is_of_steps =
         !is_recent(agent->vitals.exits.times_ms[0], STEP_PAUSE_MS) && is_node_up(agent);
-    bool is_of_signer =
-        agent->vitals.run.answers && last_words_get(agent)->cause == ERROR_SIGNER_AWAY;
+    bool is_of_signer = (agent->vitals.run.answers || guard_is_node_loading(agent)) &&
+                        last_words_get(agent)->cause == ERROR_SIGNER_AWAY;
     if (summary->ladder->memory.ends >= EXITS_MIN && !is_past && !is_of_steps && !is_of_signer)
         return (struct node_trouble){*summary->failure ? agent->node.failure : "it keeps exiting",
                                      true};
