@@ -422,6 +422,11 @@ static bool notes_tell(struct online *online)
         stderr_say(online->wish->command,
                    "note: this bypasses the draw; it can take effect until block %" PRIu64,
                    online->request->timeout_height);
+    if (online->request->action == TX_DO_CANCEL_UPGRADE)
+        stderr_say(online->wish->command,
+                   "note: the plan stays until this proposal has passed. `stagger chain plan` shows "
+                   "its number, and each validator votes with `stagger tx vote --proposal N "
+                   "--option yes`");
     if (is_vote(online->request->action))
         return vote_notes(online);
     const struct plan_view_context scene = scene_of(online, online->enacted_s);
