@@ -145,9 +145,9 @@ static const char *describe_node_progress(const struct demo_node *node, bool hal
         return node->has_failed ? "sees blocks again, with the previous version"
                                 : "sees blocks of the next chain";
     if (node->pid == 0 && node->has_failed)
-        return "down: the new version fails to start";
+        return "the new version fails to start";
     if (node->pid == 0)
-        return "down: making the next chain's genesis";
+        return "its agent makes the next chain's genesis";
     return moved ? "running again" : "halted at the plan's time";
 }
 
@@ -418,8 +418,11 @@ void demo_upgrade_clear(struct demo *demo)
 void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
 {
     const struct demo_chain *on = &demo->chains[demo->upgrades[demo->upgrade].to];
-    (void)snprintf(text, DEMO_DOING_MAX, "%.32s block %-4" PRId64, on->view.genesis.chain_id,
-                   on->head);
+    if (on->head > 0)
+        (void)snprintf(text, DEMO_DOING_MAX, "%.32s block %-4" PRId64, on->view.genesis.chain_id,
+                       on->head);
+    else
+        (void)snprintf(text, DEMO_DOING_MAX, "%.32s %-10s", on->view.genesis.chain_id, "starts");
 }
 
 /* Returns whether each agent has accepted the order that it was given last. */
