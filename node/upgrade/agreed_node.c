@@ -335,14 +335,16 @@ bool agreed_has_exited_silently(const struct agent *agent)
 }
 
 /* Returns whether the agent has no log that would show a halt, or has failed to read that. A file
- * that was cleaned up hides nothing if the node is down because it was stopped. */
+ * that was cleaned up hides nothing if the node is down for a turn, and has not exited by itself. */
 static bool is_log_unread(const struct agent *agent)
 {
     const struct node_log *log = &agent->upgrade->agreed->watch.log;
     if (!log->has_failed)
         return !node_log_is_available(log);
-    return agent->vitals.process.state == VITALS_PROCESS_UP || has_node_exited(agent) ||
-           !node_log_is_cleaned_up(log);
+    const struct coord_memory *turn = agent_find_turn_memory(agent);
+    const bool is_down_for_turn = turn && agent->vitals.process.state != VITALS_PROCESS_UP &&
+                                  (turn->state == COORD_OFFLINE || turn->step == STEP_START);
+    return !is_down_for_turn || has_node_exited(agent) || !node_log_is_cleaned_up(log);
 }
 
 /* Returns whether the node can have come to its halt without the agent's knowledge. */

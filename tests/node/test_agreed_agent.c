@@ -301,7 +301,7 @@ static void a_log_that_cannot_be_read_does_not_rule_a_halt_out(void **state)
 }
 
 /* Returns the gate's answer for a child without node.log, once the chain is at the height. */
-static enum start_answer ask_after_clean_up(bool has_exited)
+static enum start_answer ask_after_clean_up(enum coord_state turn, uint64_t exits)
 {
     static const char driver[] = "[runtime]\ndriver = process\n";
     struct fault fault;
@@ -312,7 +312,10 @@ static enum start_answer ask_after_clean_up(bool has_exited)
     poll_after(100);
     world.now_ms += 500;
     world.head = HEIGHT;
-    show_process(RUNTIME_DOWN, has_exited);
+    show_process(RUNTIME_DOWN, false);
+    agent->vitals.exits.count = exits;
+    agent->turn.started = true;
+    agent->core.memory.state = turn;
     agent->node.step = STEP_START;
     return ask_gate();
 }
@@ -320,13 +323,20 @@ static enum start_answer ask_after_clean_up(bool has_exited)
 static void a_removed_log_does_not_hold_a_node_that_was_stopped(void **state)
 {
     (void)state;
-    assert_int_equal(ask_after_clean_up(false), START_NOW);
+    assert_int_equal(ask_after_clean_up(COORD_OFFLINE, 0), START_NOW);
 }
 
 static void a_removed_log_holds_a_node_that_has_exited(void **state)
 {
     (void)state;
-    assert_int_equal(ask_after_clean_up(true), START_NOT_AT_HALT_HEIGHT);
+    assert_int_equal(ask_after_clean_up(COORD_OFFLINE, 1), START_NOT_AT_HALT_HEIGHT);
+}
+
+/* An agent that has just started has not seen why its node is down. */
+static void a_removed_log_holds_a_node_that_no_turn_has_stopped(void **state)
+{
+    (void)state;
+    assert_int_equal(ask_after_clean_up(COORD_IDLE, 0), START_NOT_AT_HALT_HEIGHT);
 }
 
 static void a_journal_has_to_show_again_that_it_is_open_after_an_exit(void **state)
@@ -522,6 +532,7 @@ int main(void)
         WITH_AGENT(a_log_that_cannot_be_read_does_not_rule_a_halt_out),
         WITH_AGENT(a_removed_log_does_not_hold_a_node_that_was_stopped),
         WITH_AGENT(a_removed_log_holds_a_node_that_has_exited),
+        WITH_AGENT(a_removed_log_holds_a_node_that_no_turn_has_stopped),
         WITH_AGENT(a_journal_has_to_show_again_that_it_is_open_after_an_exit),
         WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
