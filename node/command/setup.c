@@ -62,7 +62,15 @@ static bool select_node_by_home(struct setup *setup, struct fault *fault)
     return true;
 }
 
-/* Returns whether the command line specifies this node by its unit, container, home or RPC. */
+/* Returns whether the operator has named a configuration whose agent starts the node itself. The
+ * search misses such a node while it is stopped. */
+static bool is_file_of_child(const struct setup *setup)
+{
+    return setup->config_is_named && setup->before && runtime_driver(setup->before)->is_parent;
+}
+
+/* Returns whether the command line specifies this node by its unit, container, home or RPC. An
+ * unused home has the usual RPC too, so that alone does not replace the node of such a file. */
 static bool matches_options(const struct setup *setup, const struct host_node *node)
 {
     const char *unit = settings_text(setup->given, SETTING_SYSTEMD_UNIT);
@@ -74,7 +82,8 @@ static bool matches_options(const struct setup *setup, const struct host_node *n
     return (unit && *node->unit && unit_matches_name(unit, node->unit)) ||
            (container && strcmp(container, node->container) == 0) ||
            (home && strcmp(home, node->home) == 0) ||
-           (url && *node->rpc && network_is_same_url(url, node->rpc));
+           (url && *node->rpc && network_is_same_url(url, node->rpc) &&
+            (node->runs || !is_file_of_child(setup)));
 }
 
 /* Sets `setup->node` to the node that the existing configuration describes if `configured`, and
@@ -119,14 +128,12 @@ static bool choose_node(struct setup *setup, struct fault *fault)
     /* The configured node might be stopped, with a home outside the places that are searched. The
      * search then finds nothing, or only the ~/.sekaid that any call of the binary leaves. */
     const bool has_url = !settings_is_default(setup->given, SETTING_CHAIN_NODE);
-    const bool is_file_of_child =
-        setup->config_is_named && setup->before && runtime_driver(setup->before)->is_parent;
     setup->node = NULL;
-    if (setup->before && (is_file_of_child || (setup->nodes.count == 0 && !has_url)))
-        setup->node_home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    if (setup->before && (is_file_of_child(setup) || (setup->nodes.count == 0 && !has_url)))
+        setup->node_home = setup_find_configured_home(setup);
     if (setup->node_home && select_node_by_home(setup, fault))
         return true;
-    if (is_file_of_child && !setup_check_home_is_there(setup, fault))
+    if (is_file_of_child(setup) && !setup_check_home_is_there(setup, fault))
         return false;
     setup->node_home = NULL;
     setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;

@@ -62,8 +62,7 @@ static void drop_old_homes(struct setup *setup)
 }
 
 /* Returns the new home of an agent that starts its node itself: the one in --process-home, or that
- * of a node which was found after the old home has gone. A named configuration also follows its node
- * to a copy in which that runs. Returns NULL if there is none. */
+ * of a node which was found after the old home has gone. Returns NULL if there is none. */
 static const char *find_new_home(const struct setup *setup)
 {
     const char *old = settings_text(setup->before, SETTING_PROCESS_HOME);
@@ -73,12 +72,9 @@ static const char *find_new_home(const struct setup *setup)
         text_fit(path, sizeof path, "%s/config/config.toml", given);
         return strcmp(given, old) != 0 && host_has_path(&setup->host, path) ? given : NULL;
     }
-    for (uint32_t i = 0; i < setup->nodes.count; i++) {
-        const struct host_node *node = &setup->nodes.list[i];
-        if ((move_is_home_gone(&setup->host, old) || (setup->config_is_named && node->runs)) &&
-            judge_move(setup, setup->before, node) == MOVE_SAME_NODE)
-            return node->home;
-    }
+    for (uint32_t i = 0; i < setup->nodes.count && move_is_home_gone(&setup->host, old); i++)
+        if (judge_move(setup, setup->before, &setup->nodes.list[i]) == MOVE_SAME_NODE)
+            return setup->nodes.list[i].home;
     return NULL;
 }
 
@@ -89,6 +85,18 @@ void setup_look_for_move(struct setup *setup)
     if (!setup->node_home && before && runtime_driver(before)->is_parent &&
         settings_given(before, SETTING_PROCESS_HOME))
         setup->node_home = find_new_home(setup);
+}
+
+const char *setup_find_configured_home(const struct setup *setup)
+{
+    char config[HOST_PATH_MAX];
+    for (uint32_t i = 0; i < setup->nodes.count; i++) {
+        const struct host_node *node = &setup->nodes.list[i];
+        if (node->runs && judge_move(setup, setup->before, node) == MOVE_SAME_NODE &&
+            !instances_find_config(&setup->host, setup->config, node, config))
+            return node->home;
+    }
+    return settings_text(setup->before, SETTING_PROCESS_HOME);
 }
 
 /* --- choosing the configuration --- */
@@ -279,12 +287,14 @@ static void keep_supervisor(struct setup *setup)
 bool setup_check_home_is_there(const struct setup *setup, struct fault *fault)
 {
     const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
+    char config[SHELL_TEXT_MAX];
     return !home || !move_is_home_gone(&setup->host, home) ||
            !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
            fault_set(fault,
                      "the node's home %.200s is gone: mount its disk, or name its new place with "
-                     "`stagger setup --node-home DIR`",
-                     home);
+                     "`stagger setup%s%.200s --node-home DIR`",
+                     home, setup->config_is_named ? " --config " : "",
+                     setup->config_is_named ? shell_quote_word(setup->config, config) : "");
 }
 
 bool setup_follow_move(struct setup *setup, struct fault *fault)

@@ -111,6 +111,7 @@ class AgentRunsNode(Moving):
 
     def test_a_named_file_keeps_a_stopped_node_that_is_not_found(self):
         self.hide_node()
+        self.put("/root/.sekaid/config/config.toml", '[rpc]\nladdr = "tcp://127.0.0.1:36657"\n')
         for words in ((), ("--process-home", NEW), ("--node", "http://127.0.0.1:36657")):
             self.setup_host(*NAMED, *words)
             settings = self.conf()
@@ -124,7 +125,8 @@ class AgentRunsNode(Moving):
         self.hide_node()
         before = self.text()
         self.path(NEW).rename(self.path("/mnt/big/unmounted"))
-        self.assertIn("stagger setup --node-home DIR", self.setup_host(*NAMED, status=1).err)
+        refusal = self.setup_host(*NAMED, status=1).err
+        self.assertIn(f"stagger setup {' '.join(NAMED)} --node-home DIR", refusal)
         self.assertEqual(self.text(), before)
 
     def test_a_named_file_can_be_given_a_different_node(self):
@@ -132,14 +134,23 @@ class AgentRunsNode(Moving):
         self.setup_host(*NAMED, "--node-home", "/root/.sekaid", "--user", "dcl")
         self.assertNotIn(NEW, self.text())
 
-    def test_a_named_file_follows_its_node_to_the_copy_in_which_it_runs(self):
+    def run_node_in_copy(self):
         self.copy()
         for unit in self.root.rglob("noded.service"):
             unit.unlink()
         self.put("proc/77/cmdline", f"/usr/bin/noded\0start\0--home\0{NEW}\0".encode())
         self.put("proc/77/status", "Name:\tnoded\nUid:\t0\t0\t0\t0\n")
+
+    def test_a_named_file_follows_its_node_to_the_copy_in_which_it_runs(self):
+        self.run_node_in_copy()
         self.setup_host(*NAMED)
         self.assertEqual(self.conf()["process.home"], NEW)
+
+    def test_a_named_file_leaves_a_copy_to_the_agent_that_it_has(self):
+        self.run_node_in_copy()
+        self.path(CONF).with_name("second.conf").write_text(self.text().replace(OLD, NEW))
+        self.setup_host(*NAMED)
+        self.assertEqual(self.conf()["process.home"], OLD)
 
     def test_a_moved_home(self):
         self.move()
