@@ -422,7 +422,7 @@ void demo_upgrade_head(const struct demo *demo, char text[DEMO_DOING_MAX])
         (void)snprintf(text, DEMO_DOING_MAX, "%.32s block %-4" PRId64, on->view.genesis.chain_id,
                        on->head);
     else
-        (void)snprintf(text, DEMO_DOING_MAX, "%.32s %-10s", on->view.genesis.chain_id, "starts");
+        (void)snprintf(text, DEMO_DOING_MAX, "%.32s %-10s", on->view.genesis.chain_id, "no block");
 }
 
 /* Returns whether each agent has accepted the order that it was given last. */
