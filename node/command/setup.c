@@ -126,7 +126,7 @@ static bool choose_node(struct setup *setup, struct fault *fault)
     if (select_matching_node(setup, false) || select_matching_node(setup, true))
         return true;
     /* The configured node might be stopped, with a home outside the places that are searched. The
-     * search then finds nothing, or only the ~/.sekaid that any call of the binary leaves. */
+     * search then finds nothing, or only an unused home, such as ~/.sekaid. */
     const bool has_url = !settings_is_default(setup->given, SETTING_CHAIN_NODE);
     setup->node = NULL;
     if (setup->before && (is_file_of_child(setup) || (setup->nodes.count == 0 && !has_url)))

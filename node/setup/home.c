@@ -8,6 +8,7 @@
 #include "node/setup/program.h"
 #include "node/setup/access.h"
 #include "node/setup/shell_words.h"
+#include "proto/base/shown.h"
 
 #define CONFIG "/config/config.toml"
 
@@ -48,6 +49,20 @@ bool host_read_node_at_home(const struct host *host, const char *home, struct ho
     return true;
 }
 
+/* Returns whether a node was set up in this home. Any call of a node's binary leaves a default home
+ * with nothing but settings. */
+static bool is_home_initialized(const struct host *host, const char *home)
+{
+    static const char *const signs[] = {"config/genesis.json", "config/node_key.json",
+                                        "data/priv_validator_state.json", "data/blockstore.db",
+                                        "cosmovisor"};
+    char path[HOST_PATH_MAX];
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (host_has_path(host, text_fit(path, sizeof path, "%s/%s", home, signs[i])))
+            return true;
+    return false;
+}
+
 void host_add_home_nodes(const struct host *host, struct host_nodes *nodes)
 {
     static const char *const places[] = {HOST_HOMES};
@@ -63,7 +78,8 @@ void host_add_home_nodes(const struct host *host, struct host_nodes *nodes)
             char *path = found.gl_pathv[j] + root;
             path[strlen(path) - strlen(CONFIG)] = '\0';
             /* ".*" finds "." and ".." too */
-            if (path[strlen(path) - 1] != '.' && host_read_node_at_home(host, path, &node))
+            if (path[strlen(path) - 1] != '.' && is_home_initialized(host, path) &&
+                host_read_node_at_home(host, path, &node))
                 host_nodes_add(host, nodes, &node);
         }
         globfree(&found);

@@ -129,6 +129,15 @@ class AgentRunsNode(Moving):
         self.assertIn(f"stagger setup {' '.join(NAMED)} --node-home DIR", refusal)
         self.assertEqual(self.text(), before)
 
+    def test_a_home_with_only_settings_does_not_replace_one_that_is_gone(self):
+        self.hide_node()
+        self.path("/root/.sekaid/config/genesis.json").unlink()
+        before = self.text()
+        self.path(NEW).rename(self.path("/mnt/big/unmounted"))
+        for words in ((), NAMED):
+            self.setup_host(*words, status=1)
+            self.assertEqual((self.list_agents(), self.text()), (["agent.conf"], before))
+
     def test_a_named_file_can_be_given_a_different_node(self):
         self.hide_node()
         self.setup_host(*NAMED, "--node-home", "/root/.sekaid", "--user", "dcl")
