@@ -68,13 +68,15 @@ static struct said hear_validator(const struct scene *scene, const struct roster
     return said;
 }
 
-/* An agent of 0.8.0 tells of its binary only in the statement. */
+/* An agent of 0.8.0 tells of its binary only in the statement. For a node that does not answer, an
+ * agent reports the installed version, which might not run. */
 static void add_versions(struct roster_entry *entry, const struct said *said, const char *name)
 {
     static const uint8_t none[RECORD_BINARY_SIZE];
     const enum roll_word word = said->statement.words.word;
     const bool has_progress = said->progress.plan != 0;
-    memcpy(entry->running, said->record.software, sizeof entry->running);
+    if (!(said->record.progress.marks & PROGRESS_NODE_IS_DOWN))
+        memcpy(entry->running, said->record.software, sizeof entry->running);
     memcpy(entry->binary, has_progress ? said->progress.binary : said->statement.program,
            sizeof entry->binary);
     const bool has_binary = has_progress
@@ -184,6 +186,8 @@ static void describe_attempt(const struct scene *scene, const struct said *said,
         entry->readiness = (struct roster_readiness){ROSTER_OPEN, "in an earlier attempt"};
     else if (has_started && (said->progress.marks & PROGRESS_NODE_IS_DOWN))
         entry->readiness = (struct roster_readiness){ROSTER_CALL, "node is down"};
+    else if (record->word == ROLL_LAUNCHED && (said->progress.marks & PROGRESS_NODE_IS_DOWN))
+        entry->readiness.word = "started, but does not answer";
     if (entry->readiness.level > ROSTER_CALL && is_listed(ladder->missing, address) &&
         !ladder->makes_blocks)
         entry->readiness.level = ROSTER_CALL;

@@ -114,6 +114,30 @@ def test_the_page_of_validator_0_says_that_the_demo_is_over(
     assert browser.evaluate("document.querySelector('h1').className") == ""
 
 
+def test_the_page_of_validator_0_shows_no_crashed_version_as_running(
+    browser: Browser, tmp_path: Path
+) -> None:
+    read_column = (
+        "[...document.querySelectorAll('td[data-column={}]')].map(cell => cell.textContent).join()"
+    ).format
+    with start_demo(tmp_path, "--upgrade", "--validators", "4") as (demo, url):
+        browser.open(url)
+        await_headline(browser, "broken on purpose")
+        browser.open(browser.evaluate("document.querySelector('#agent a').href"))
+        is_down = f"{read_column('readiness')}.split('does not answer').length > 4"
+        running = poll(
+            lambda: browser.evaluate(f"{is_down} && {read_column('running')}"),
+            "all four nodes are down",
+            PATIENCE_S,
+            0.2,
+        )
+        assert BROKEN not in running
+        assert browser.evaluate("document.querySelector('#legend').innerText")
+        browser.look_at_widths("demo-upgrade-validator-0")
+        demo.terminate()
+        demo.communicate(timeout=PATIENCE_S)
+
+
 # --- saved ---
 
 
