@@ -187,16 +187,15 @@ class Page(unittest.TestCase):
         self.assertNotIn("signing", self.browser.evaluate("document.body.innerText"))
         self.assertRegex(self.read("#since")[0], r"for \d+s")
 
-    def test_an_old_reason_does_not_explain_that_the_page_is_out_of_date(self) -> None:
+    def test_a_page_that_is_out_of_date_says_what_its_old_reason_explains(self) -> None:
         problem = {"code": "node-down", "level": "critical", "headline": "its node is down"}
         problem |= {"why": "it has `exited`", "steps": [{"text": "each runs `stagger status`"}]}
         verdict = {"word": "CRITICAL", "sentence": problem["headline"], "problem": "node-down"}
         self.show(make_state() | {"verdict": verdict, "concerns": [problem]})
         self.assertIn("exited", self.browser.evaluate("document.body.innerText"))
         self.assertNotIn("`", self.browser.evaluate("document.body.innerText"))
-        self.assertNotIn(
-            "exited", self.browser.evaluate("heardAt -= 60000; draw(); document.body.innerText")
-        )
+        page = self.browser.evaluate("heardAt -= 60000; draw(); document.body.innerText")
+        self.assertRegex(page, r"(?s)out of date.*its node is down.*exited")
 
     def test_a_clock_that_is_set_back_keeps_no_verdict_alive(self) -> None:
         self.show(make_state())
