@@ -343,7 +343,7 @@ static bool is_log_unread(const struct agent *agent)
         return !node_log_is_available(log);
     const struct coord_memory *turn = agent_find_turn_memory(agent);
     const bool is_down_for_turn = turn && agent->vitals.process.state != VITALS_PROCESS_UP &&
-                                  (turn->state == COORD_OFFLINE || turn->step == STEP_START);
+                                  (turn->state == COORD_OFFLINE || turn->state == COORD_SYNCING);
     return !is_down_for_turn || has_node_exited(agent) || !node_log_is_cleaned_up(log);
 }
 
@@ -354,10 +354,13 @@ static bool can_halt_be_unseen(const struct agent *agent)
            has_height_come(agent) && !is_height_out_of_reach(agent);
 }
 
+/* A node that is seen to be down leaves no further trace, and the start gate asks about it at once. */
 bool agreed_might_have_halted(const struct agent *agent)
 {
+    const struct vitals_process *process = &agent->vitals.process;
+    const bool is_seen_down = process->sees_runs && process->state != VITALS_PROCESS_UP;
     int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
-    return agreed_has_exited_silently(agent) ||
+    return agreed_has_exited_silently(agent) || (is_seen_down && agreed_might_pass_height(agent)) ||
            (silent_ms >= UNSEEN_MS && can_halt_be_unseen(agent));
 }
 

@@ -316,6 +316,7 @@ static enum start_answer ask_after_clean_up(enum coord_state turn, uint64_t exit
     agent->vitals.exits.count = exits;
     agent->turn.started = true;
     agent->core.memory.state = turn;
+    agent->core.memory.step = STEP_START; /* the core also starts a node between its turns */
     agent->node.step = STEP_START;
     return ask_gate();
 }
@@ -323,7 +324,7 @@ static enum start_answer ask_after_clean_up(enum coord_state turn, uint64_t exit
 static void a_removed_log_does_not_hold_a_node_that_was_stopped(void **state)
 {
     (void)state;
-    assert_int_equal(ask_after_clean_up(COORD_OFFLINE, 0), START_NOW);
+    assert_int_equal(ask_after_clean_up(COORD_SYNCING, 0), START_NOW);
 }
 
 static void a_removed_log_holds_a_node_that_has_exited(void **state)
@@ -336,7 +337,9 @@ static void a_removed_log_holds_a_node_that_has_exited(void **state)
 static void a_removed_log_holds_a_node_that_no_turn_has_stopped(void **state)
 {
     (void)state;
-    assert_int_equal(ask_after_clean_up(COORD_IDLE, 0), START_NOT_AT_HALT_HEIGHT);
+    assert_int_equal(ask_after_clean_up(COORD_DONE, 0), START_NOT_AT_HALT_HEIGHT);
+    json_auto_t *refusal = upgrade_refusal(agent, "go"); /* which the gate advises */
+    assert_null(refusal);
 }
 
 static void a_journal_has_to_show_again_that_it_is_open_after_an_exit(void **state)
