@@ -83,7 +83,7 @@ static bool matches_options(const struct setup *setup, const struct host_node *n
            (container && strcmp(container, node->container) == 0) ||
            (home && strcmp(home, node->home) == 0) ||
            (url && *node->rpc && network_is_same_url(url, node->rpc) &&
-            (node->runs || !is_file_of_child(setup)));
+            (node->runs || *node->unit || *node->container || !is_file_of_child(setup)));
 }
 
 /* Sets `setup->node` to the node that the existing configuration describes if `configured`, and
@@ -129,11 +129,13 @@ static bool choose_node(struct setup *setup, struct fault *fault)
      * search then finds nothing, or only an unused home, such as ~/.sekaid. */
     const bool has_url = !settings_is_default(setup->given, SETTING_CHAIN_NODE);
     setup->node = NULL;
-    if (setup->before && (is_file_of_child(setup) || (setup->nodes.count == 0 && !has_url)))
+    if (is_file_of_child(setup) || (setup->nodes.count == 0 && setup->before &&
+                                    (!has_url || runtime_driver(setup->before)->is_parent)))
         setup->node_home = setup_find_configured_home(setup);
     if (setup->node_home && select_node_by_home(setup, fault))
         return true;
-    if (is_file_of_child(setup) && !setup_check_home_is_there(setup, fault))
+    if (setup->node_home && runtime_driver(setup->before)->is_parent &&
+        !setup_check_home_is_there(setup, fault))
         return false;
     setup->node_home = NULL;
     setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;

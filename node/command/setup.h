@@ -102,7 +102,7 @@ void setup_note_second_agent(struct setup *setup);
 /* Returns the home in `setup->before`, or a copy without an agent in which its node runs now. It
  * can be NULL. */
 const char *setup_find_configured_home(const struct setup *setup);
-/* Fails if the home in `setup->before` is gone, unless the operator sets a driver anew. */
+/* Fails if the home in `setup->before` is gone, unless the operator sets a different driver. */
 MUST_CHECK bool setup_check_home_is_there(const struct setup *setup, struct fault *fault);
 /* Gives `setup->before` the new home, if the node has moved. Fails if its home is gone. */
 MUST_CHECK bool setup_follow_move(struct setup *setup, struct fault *fault);

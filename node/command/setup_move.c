@@ -61,6 +61,14 @@ static void drop_old_homes(struct setup *setup)
     }
 }
 
+/* Returns whether the configured node has moved to this one, which has no agent of its own. */
+static bool has_moved_to(const struct setup *setup, const struct host_node *node)
+{
+    char config[HOST_PATH_MAX];
+    return judge_move(setup, setup->before, node) == MOVE_SAME_NODE &&
+           !instances_find_config(&setup->host, setup->config, node, config);
+}
+
 /* Returns the new home of an agent that starts its node itself: the one in --process-home, or that
  * of a node which was found after the old home has gone. Returns NULL if there is none. */
 static const char *find_new_home(const struct setup *setup)
@@ -73,7 +81,7 @@ static const char *find_new_home(const struct setup *setup)
         return strcmp(given, old) != 0 && host_has_path(&setup->host, path) ? given : NULL;
     }
     for (uint32_t i = 0; i < setup->nodes.count && move_is_home_gone(&setup->host, old); i++)
-        if (judge_move(setup, setup->before, &setup->nodes.list[i]) == MOVE_SAME_NODE)
+        if (has_moved_to(setup, &setup->nodes.list[i]))
             return setup->nodes.list[i].home;
     return NULL;
 }
@@ -89,13 +97,9 @@ void setup_look_for_move(struct setup *setup)
 
 const char *setup_find_configured_home(const struct setup *setup)
 {
-    char config[HOST_PATH_MAX];
-    for (uint32_t i = 0; i < setup->nodes.count; i++) {
-        const struct host_node *node = &setup->nodes.list[i];
-        if (node->runs && judge_move(setup, setup->before, node) == MOVE_SAME_NODE &&
-            !instances_find_config(&setup->host, setup->config, node, config))
-            return node->home;
-    }
+    for (uint32_t i = 0; i < setup->nodes.count; i++)
+        if (setup->nodes.list[i].runs && has_moved_to(setup, &setup->nodes.list[i]))
+            return setup->nodes.list[i].home;
     return settings_text(setup->before, SETTING_PROCESS_HOME);
 }
 
@@ -289,7 +293,8 @@ bool setup_check_home_is_there(const struct setup *setup, struct fault *fault)
     const char *home = settings_text(setup->before, SETTING_PROCESS_HOME);
     char config[SHELL_TEXT_MAX];
     return !home || !move_is_home_gone(&setup->host, home) ||
-           !settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) ||
+           (!settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) &&
+            !runtime_driver(setup->given)->is_parent) ||
            fault_set(fault,
                      "the node's home %.200s is gone: mount its disk, or name its new place with "
                      "`stagger setup%s%.200s --node-home DIR`",

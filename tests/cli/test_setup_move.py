@@ -14,6 +14,7 @@ RECEIVER = "/etc/alerts.url"
 MOUNTED = "/node/cosmovisor/genesis"  # in a container, or a unit with BindPaths=
 KEY = "config/priv_validator_key.json"
 NAMED = ("--config", "/" + CONF.lstrip("/"))
+URL = "http://127.0.0.1:36657"
 RECORD = "var/lib/stagger/node-key.sha256"
 
 
@@ -112,7 +113,7 @@ class AgentRunsNode(Moving):
     def test_a_named_file_keeps_a_stopped_node_that_is_not_found(self):
         self.hide_node()
         self.put("/root/.sekaid/config/config.toml", '[rpc]\nladdr = "tcp://127.0.0.1:36657"\n')
-        for words in ((), ("--process-home", NEW), ("--node", "http://127.0.0.1:36657")):
+        for words in ((), ("--process-home", NEW), ("--node", URL)):
             self.setup_host(*NAMED, *words)
             settings = self.conf()
             self.assertEqual(self.list_agents(), ["agent.conf"])
@@ -134,9 +135,15 @@ class AgentRunsNode(Moving):
         self.path("/root/.sekaid/config/genesis.json").unlink()
         before = self.text()
         self.path(NEW).rename(self.path("/mnt/big/unmounted"))
-        for words in ((), NAMED):
+        for words in ((), NAMED, (*NAMED, "--runtime", "process"), ("--node", URL)):
             self.setup_host(*words, status=1)
             self.assertEqual((self.list_agents(), self.text()), (["agent.conf"], before))
+
+    def test_a_new_rpc_does_not_take_the_driver_from_a_node_that_is_not_found(self):
+        self.hide_node()
+        shutil.rmtree(self.path("/root/.sekaid"))
+        self.setup_host("--node", URL)
+        self.assertEqual((self.conf()["process.home"], self.conf()["chain.node"]), (NEW, URL))
 
     def test_a_named_file_can_be_given_a_different_node(self):
         self.hide_node()
