@@ -358,7 +358,8 @@ static bool can_halt_be_unseen(const struct agent *agent)
 bool agreed_might_have_halted(const struct agent *agent)
 {
     const struct vitals_process *process = &agent->vitals.process;
-    const bool is_seen_down = process->sees_runs && process->state != VITALS_PROCESS_UP;
+    const bool is_seen_down = process->sees_runs && (process->state == VITALS_PROCESS_DOWN ||
+                                                     process->state == VITALS_PROCESS_STARTING);
     int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
     return agreed_has_exited_silently(agent) || (is_seen_down && agreed_might_pass_height(agent)) ||
            (silent_ms >= UNSEEN_MS && can_halt_be_unseen(agent));
