@@ -69,8 +69,16 @@ static bool is_file_of_child(const struct setup *setup)
     return setup->config_is_named && setup->before && runtime_driver(setup->before)->is_parent;
 }
 
-/* Returns whether the command line specifies this node by its unit, container, home or RPC. An
- * unused home has the usual RPC too, so that alone does not replace the node of such a file. */
+/* Returns whether the operator can mean this node by its RPC. Many nodes that do not run have the
+ * same one, so the node of such a file gives way only to a supervised one with a different RPC. */
+static bool can_url_mean_node(const struct setup *setup, const struct host_node *node)
+{
+    return node->runs || !is_file_of_child(setup) ||
+           ((*node->unit || *node->container) &&
+            !network_is_same_url(node->rpc, settings_text(setup->before, SETTING_CHAIN_NODE)));
+}
+
+/* Returns whether the command line specifies this node by its unit, container, home or RPC. */
 static bool matches_options(const struct setup *setup, const struct host_node *node)
 {
     const char *unit = settings_text(setup->given, SETTING_SYSTEMD_UNIT);
@@ -83,7 +91,7 @@ static bool matches_options(const struct setup *setup, const struct host_node *n
            (container && strcmp(container, node->container) == 0) ||
            (home && strcmp(home, node->home) == 0) ||
            (url && *node->rpc && network_is_same_url(url, node->rpc) &&
-            (node->runs || *node->unit || *node->container || !is_file_of_child(setup)));
+            can_url_mean_node(setup, node));
 }
 
 /* Sets `setup->node` to the node that the existing configuration describes if `configured`, and

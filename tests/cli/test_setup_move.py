@@ -145,6 +145,17 @@ class AgentRunsNode(Moving):
         self.setup_host("--node", URL)
         self.assertEqual((self.conf()["process.home"], self.conf()["chain.node"]), (NEW, URL))
 
+    def test_only_a_new_rpc_selects_a_different_stopped_unit(self):
+        self.hide_node()
+        self.setup_host(*NAMED, "--node", URL)
+        self.unit("other.service", "[Service]\nUser=dcl\nExecStart=/bin/gaiad start --home /x\n")
+        self.make_home("/x", listens=URL.replace("http", "tcp"))
+        self.setup_host(*NAMED, "--node", URL)
+        self.assertEqual(self.conf()["process.home"], NEW)
+        self.put("/x/config/config.toml", '[rpc]\nladdr = "tcp://127.0.0.1:36658"\n')
+        said = self.setup_host(*NAMED, "--node", "http://127.0.0.1:36658", "--dry-run")
+        self.assertEqual(said["node"]["home"], "/x")
+
     def test_a_named_file_can_be_given_a_different_node(self):
         self.hide_node()
         self.setup_host(*NAMED, "--node-home", "/root/.sekaid", "--user", "dcl")
