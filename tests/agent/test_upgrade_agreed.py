@@ -155,7 +155,13 @@ class Crossing(Case):
             self.net.wait_height(self.world.head() + 8)
         self.prepare(self.world.head() + 50)
         self.wait_state("gone")
-        self.net.wait_height(self.world.head() + 8)
+        record = self.agent.dir / "owner.json"
+        poll(  # the earlier era ends only then (E2)
+            lambda: json.loads(record.read_text())["owner"]["versions"][0]["era"] > 0,
+            "the agent has seen the new version follow the chain",
+            PATIENCE_S,
+            0.3,
+        )
         self.assert_refused("reboot --to p1", "before the chain's latest upgrade.*--force")
         copy = self.world.program_of(0, "copy")
         copy.parent.mkdir(parents=True)
