@@ -342,6 +342,16 @@ static void a_removed_log_holds_a_node_that_no_turn_has_stopped(void **state)
     assert_null(refusal);
 }
 
+/* That is so while the Docker Engine has not answered after a boot. */
+static void go_is_refused_while_the_driver_cannot_tell_that_the_node_is_down(void **state)
+{
+    (void)state;
+    (void)ask_after_clean_up(COORD_DONE, 0);
+    show_process(RUNTIME_UNKNOWN, false);
+    json_auto_t *refusal = upgrade_refusal(agent, "go");
+    assert_non_null(refusal);
+}
+
 static void a_journal_has_to_show_again_that_it_is_open_after_an_exit(void **state)
 {
     struct node_log *log = &agent->upgrade->agreed->watch.log;
@@ -536,6 +546,7 @@ int main(void)
         WITH_AGENT(a_removed_log_does_not_hold_a_node_that_was_stopped),
         WITH_AGENT(a_removed_log_holds_a_node_that_has_exited),
         WITH_AGENT(a_removed_log_holds_a_node_that_no_turn_has_stopped),
+        WITH_AGENT(go_is_refused_while_the_driver_cannot_tell_that_the_node_is_down),
         WITH_AGENT(a_journal_has_to_show_again_that_it_is_open_after_an_exit),
         WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
