@@ -96,6 +96,7 @@ add_library(stagger_node STATIC
     base/file.c
     base/filter.c
     base/identity.c
+    base/json_secret.c
     base/json_value.c
     base/launch.c
     base/lean.c
@@ -632,6 +633,7 @@ add_library(stagger_node STATIC
     upgrade/height.c
     upgrade/hindrance.c
     upgrade/history.c
+    upgrade/host_failure.c
     upgrade/notes.c
     upgrade/old_version.c
     upgrade/plan.c

@@ -12,6 +12,7 @@
 #include "coord/change.h"
 #include "node/agent/desk.h"
 #include "node/base/file.h"
+#include "node/base/json_secret.h"
 #include "node/base/json_value.h"
 #include "node/base/packages.h"
 #include "node/base/errand.h"
@@ -387,7 +388,7 @@ static void answer_fleet_lock_error(struct web_exchange *exchange, unsigned stat
                                     const char *kind, const char *value)
 {
     json_t *object = json_pack("{s:s, s:o}", "kind", kind, "value", json_text(value));
-    web_answer(exchange, status, "application/json", json_dumps(object, JSON_COMPACT));
+    web_answer(exchange, status, "application/json", json_dump_masked(object));
     json_decref(object);
 }
 

@@ -16,7 +16,6 @@
 #include "node/upgrade/readiness.h"
 #include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
-#include "node/guard/last_words.h"
 #include "proto/base/encoding.h"
 
 #define SOON_MS 1000     /* from the first frame to a look at what they say, */
@@ -311,11 +310,8 @@ static void record_put(const struct agent *agent, struct record *record)
         return;
     record->phase = memory->state;
     record->expected_ms = (uint64_t)planned_get_expected_ms(agent, memory);
-    if (memory->failed) {
+    if (memory->failed)
         record->failure = RECORD_FAILURE_REINIT;
-        text_ascii(record->failure_text, sizeof record->failure_text,
-                   last_words_describe_failure(agent).text);
-    }
     head_put(agent, record);
 }
 

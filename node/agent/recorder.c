@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/agent/recorder_internal.h"
+#include "node/base/json_secret.h"
 #include "node/base/recent.h"
 #include "node/notify/queue.h"
 #include "proto/base/shown.h"
@@ -62,7 +63,7 @@ void recorder_write_event(struct agent *agent, const char *type, json_t *fields)
                                   recorder_has_gap(recorder) ? blocks->gap.end : blocks->height);
     bool was_failing = recorder->unwritten_count > 0;
     struct fault fault;
-    json_object_update_new(event, events_hide_secrets(fields));
+    json_object_update_new(event, json_copy_masked(fields));
     json_decref(fields);
     if (json_array_size(recorder->recent) == RECENT_EVENTS_MAX)
         json_array_remove(recorder->recent, 0);
@@ -230,7 +231,7 @@ static json_t *build_open_problem_json(const struct concern *concern, int64_t no
         json_text(problem_write_headline(problem->code, problem->subject, false, headline)),
         "subject", *problem->subject ? json_text(problem->subject) : NULL, "since_ms",
         (json_int_t)now_ms);
-    return events_hide_secrets(open);
+    return json_copy_masked(open);
 }
 
 /* Records a listed concern if it is new or worse, and returns its entry among the open problems. */

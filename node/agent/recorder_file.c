@@ -7,6 +7,7 @@
 
 #include "node/agent/recorder_internal.h"
 #include "node/base/disk.h"
+#include "node/base/json_secret.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
 
@@ -28,7 +29,7 @@ static json_t *take_part(const json_t *saved, const char *key, json_t *empty)
 static json_t *build_work_json(const struct piece *work)
 {
     return json_pack("{s:o, s:o, s:I, s:I, s:b, s:b, s:b, s:b, s:b, s:I, s:i}", "result",
-                     events_hide_secrets(work->result), "request_id", json_number(work->request_id),
+                     json_copy_masked(work->result), "request_id", json_number(work->request_id),
                      "began_ms", (json_int_t)work->began_ms, "step_count",
                      (json_int_t)work->step_count, "has_touched_node", work->has_touched_node,
                      "has_started_node", work->has_started_node, "has_worked", work->has_worked,
@@ -58,7 +59,7 @@ static struct piece parse_work(const json_t *object)
 static json_t *build_incident_json(const struct incident_record *incident)
 {
     return json_pack(
-        "{s:o, s:i, s:b, s:b, s:b, s:I, s:o, s:I, s:o}", "end", events_hide_secrets(incident->end),
+        "{s:o, s:i, s:b, s:b, s:b, s:I, s:o, s:I, s:o}", "end", json_copy_masked(incident->end),
         "rank", (int)incident->rank, "is_paged", incident->is_paged, "has_node_stopped",
         incident->has_node_stopped, "is_announced", incident->is_announced, "since_ms",
         (json_int_t)incident->since_ms, "since_height", json_number(incident->since_height),
@@ -202,15 +203,14 @@ void recorder_save_file(struct agent *agent, bool is_stopped)
     struct recorder *recorder = agent->recorder;
     char boot[BOOT_ID_MAX];
     boot_id_read(boot);
-    json_t *object =
-        json_pack("{s:i, s:b, s:s, s:{s:I, s:I}, s:o, s:o, s:O, s:O, s:o}", "version",
-                  EVENTS_VERSION, "is_stopped", is_stopped, "boot", boot, "clock", "base_ms",
-                  (json_int_t)recorder->clock_base_ms, "behind_ms",
-                  (json_int_t)recorder_to_unix_ms(recorder, 0), "blocks",
-                  build_blocks_json(&recorder->blocks), "node",
-                  build_node_json(&recorder->node, recorder_now_ms(recorder)), "problems",
-                  recorder->problems, "unread_works", recorder->unread_works, "upgrades",
-                  events_hide_secrets(recorder->upgrades));
+    json_t *object = json_pack(
+        "{s:i, s:b, s:s, s:{s:I, s:I}, s:o, s:o, s:O, s:O, s:o}", "version", EVENTS_VERSION,
+        "is_stopped", is_stopped, "boot", boot, "clock", "base_ms",
+        (json_int_t)recorder->clock_base_ms, "behind_ms",
+        (json_int_t)recorder_to_unix_ms(recorder, 0), "blocks",
+        build_blocks_json(&recorder->blocks), "node",
+        build_node_json(&recorder->node, recorder_now_ms(recorder)), "problems", recorder->problems,
+        "unread_works", recorder->unread_works, "upgrades", json_copy_masked(recorder->upgrades));
     if (recorder->incident.end)
         json_set(object, "incident", build_incident_json(&recorder->incident));
     for (int place = 0; place < WORK_PLACE_COUNT; place++)

@@ -5,6 +5,7 @@
 #include "node/agent/desk.h"
 #include "proto/base/input.h"
 #include "node/base/json_value.h"
+#include "proto/base/url_secret.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
 #define EPOCH_MAX INT64_C(999999999999999)
@@ -46,6 +47,12 @@ static bool take_text(const json_t *value, const struct key *key, void *out, str
             return fault_set(fault, "%s: expected one line without control characters", key->name);
     memcpy(out, text, (size_t)size + 1);
     return true;
+}
+
+/* A reason is stored, and is shown to others. */
+static bool take_reason(const json_t *value, const struct key *key, void *out, struct fault *fault)
+{
+    return take_text(value, key, out, fault) && url_hide_secrets(out, (size_t)key->max + 1);
 }
 
 static bool take_target(const json_t *value, const struct key *key, void *out, struct fault *fault)
@@ -121,7 +128,7 @@ static const struct key keys[KEY_COUNT] = {
     [UNTIL_BOOT] = {"until_boot", take_bool, AT(until_boot)},
     [EPOCH] = {"epoch", take_whole, PLACE(epoch), 1, EPOCH_MAX},
     [EXPECTED] = {"expected_ms", take_whole, PLACE(expected_ms), 0, EXPECTED_MAX_MS},
-    [REASON] = {"reason", take_text, TEXT_AT(reason)},
+    [REASON] = {"reason", take_reason, TEXT_AT(reason)},
     [TO] = {"to", take_target, TEXT_AT(target)},
     [FOR] = {"for", take_word, AT(goal), goals},
     [DO] = {"do", take_word, AT(upgrade), agent_upgrade_words},

@@ -7,6 +7,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/page.h"
 #include "node/agent/recorder.h"
+#include "node/base/json_secret.h"
 #include "node/base/json_value.h"
 #include "node/binary/plan_info.h"
 #include "node/chain/proposals.h"
@@ -116,7 +117,7 @@ static void on_concerns(void *owner, struct web_exchange *exchange)
         json_set(object, "trial", trial);
     if (rollcall_get(agent->rollcall))
         json_set(object, ROLLCALL_KEY, rollcall_copy_sums(rollcall_get(agent->rollcall)));
-    web_answer(exchange, 200, "application/json", json_dumps(object, JSON_COMPACT));
+    web_answer(exchange, 200, "application/json", json_dump_masked(object));
     json_decref(object);
 }
 

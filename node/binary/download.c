@@ -134,7 +134,7 @@ bool download_listed_checksum(const struct fetch *fetch, struct plan_info_source
         name_match = parse_checksum_line(line, path, name_match, source);
     if (name_match == MATCH_NONE)
         (void)fault_set(fault, "%.150s: has no checksum of %.80s",
-                        download_show_url(fetch, from.url).text, strrchr(path, '/') + 1);
+                        plan_info_redact_url(from.url).text, strrchr(path, '/') + 1);
     free(text);
     free(path);
     return name_match != MATCH_NONE;
@@ -316,7 +316,7 @@ bool download_file(const struct fetch *fetch, const struct plan_info_source *fro
         verify_checksum(&transfer, source.checksum, fault) &&
         (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
     EVP_MD_CTX_free(transfer.hash);
-    return good || fault_within(fault, download_show_url(fetch, source.url).text);
+    return good || fault_within(fault, plan_info_redact_url(source.url).text);
 }
 
 char *download_text(const struct fetch *fetch, const struct plan_info_source *source,
@@ -331,12 +331,4 @@ char *download_text(const struct fetch *fetch, const struct plan_info_source *so
         return text;
     free(text);
     return NULL;
-}
-
-struct url_shown download_show_url(const struct fetch *fetch, const char *url)
-{
-    struct url_shown shown = plan_info_redact_url(url);
-    if (fetch->scratch && strstr(shown.text, "://"))
-        url_hide_path_keys(shown.text, sizeof shown.text);
-    return shown;
 }

@@ -42,7 +42,7 @@
 static bool follow_info_url(const struct fetch *fetch, struct plan_info_source *source,
                             bool *lists_none, struct fault *fault)
 {
-    const struct url_shown where = download_show_url(fetch, source->url);
+    const struct url_shown where = plan_info_redact_url(source->url);
     char *text = download_text(fetch, source, fault);
     if (!text)
         return false;
@@ -365,7 +365,7 @@ static bool download_into_draft(const struct fetch_draft *draft, struct fault *f
            download_file(fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
            ((unpack_version(fetch, draft->fd, &source, fault) &&
              check_draft_binary(draft, fault)) ||
-            fault_within(fault, download_show_url(fetch, source.url).text)) &&
+            fault_within(fault, plan_info_redact_url(source.url).text)) &&
            write_plan_note(draft, format_listed_key(&source, listed), fault);
 }
 

@@ -106,7 +106,4 @@ MUST_CHECK bool install_version(struct fetch_draft *draft, struct fault *fault);
 /* Undoes install_version(). */
 MUST_CHECK bool install_undo(struct fetch_draft *draft, struct fault *fault);
 
-/* Returns a URL for a message. In a dry run, it also hides what looks like a key in the path. */
-struct url_shown download_show_url(const struct fetch *fetch, const char *url);
-
 #endif

@@ -3,8 +3,6 @@
 
 #include <string.h>
 
-#include "proto/base/url_secret.h"
-
 #define OWN_CHECKS (sizeof((struct dry_run_own *)NULL)->unchecked / sizeof(const char *))
 
 /* Returns the command's own texts, followed by those of the answer's list `key`. */
@@ -29,19 +27,6 @@ static void print_step(const char *action, const char *text)
 {
     if (text)
         print_line(stdout, "  %-8s %s", action, text);
-}
-
-/* The step's first word is its source. A URL can have a key in its path. */
-static void print_place_step(const char *text)
-{
-    char source[sizeof(struct url_shown)];
-    if (!text)
-        return;
-    int length = (int)strcspn(text, " ");
-    snprintf(source, sizeof source, "%.*s", length, text);
-    if (strstr(source, "://"))
-        url_hide_path_keys(source, sizeof source);
-    print_line(stdout, "  %-8s %s%s", "place", source, text + length);
 }
 
 void dry_run_print_losses(const json_t *answer)
@@ -111,7 +96,7 @@ void dry_run_print(const struct dry_run_own *own, const json_t *answer)
     print_list("effect", losses);
     print_versions(own, answer);
     puts("The steps would be:");
-    print_place_step(own->place);
+    print_step("place", own->place);
     print_step("try", own->test);
     if (answer)
         print_agents_steps(answer);

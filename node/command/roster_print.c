@@ -108,7 +108,9 @@ void roster_print(FILE *out, const json_t *roster)
         const struct cells cells = describe_row(row);
         print_cells(out, in_bool(row, "call") ? '!' : ' ', &cells, widths);
         if (*in_text(row, "failure"))
-            print_line(out, "      it reports \"%s\"", in_text(row, "failure"));
+            print_line(out,
+                       in_bool(row, "me") ? "      it reports \"%s\"" : "      it reports that %s",
+                       in_text(row, "failure"));
     }
     if (folded > 0)
         print_line(out, "    %s%" PRId64 " %s well; --json lists all", shown > 0 ? "and " : "",

@@ -15,6 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "node/base/json_secret.h"
 #include "node/base/json_value.h"
 #include "node/base/wake.h"
 #include "node/base/rights.h"
@@ -143,7 +144,7 @@ static void poll_client(struct control_client *client);
 
 static void write_object(struct control_client *client, json_t *object)
 {
-    char *line = json_dumps(object, JSON_COMPACT);
+    char *line = json_dump_masked(object);
     json_decref(object);
     if (client->stage == STAGE_LOST) {
         free(line);

@@ -32,9 +32,6 @@
 /* Returns a new event of this type, which has happened at `time_ms`. */
 json_t *events_create(const char *type, int64_t time_ms, uint64_t height);
 
-/* Returns a copy of the value without the secrets of its URLs. */
-json_t *events_hide_secrets(const json_t *value);
-
 /* Appends one line, and renames a full file first. It does not wait for the disk. */
 MUST_CHECK bool events_append(const char *dir, const json_t *event, struct fault *fault);
 

@@ -16,13 +16,11 @@
 #include "node/events/events.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
-#include "proto/base/url_secret.h"
 #include "proto/base/utc.h"
 
 #define NAME_BYTES 32
 #define DRAFT FILE_DRAFT EVENTS_OPEN_FILE
 #define OPEN_FLAGS (O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY)
-#define URL_ENDS " \t\r\n\"`<>"
 #define SECONDS_MAX INT64_C(253402300800) /* the year 10000 */
 
 constexpr int64_t COUNT_MAX = INT64_C(1) << 42;
@@ -74,48 +72,6 @@ json_t *events_create(const char *type, int64_t time_ms, uint64_t height)
     return json_pack("{s:i, s:o, s:s, s:o}", "version", EVENTS_VERSION, "time",
                      events_build_time_json(time_ms), "type", type, "height",
                      height > 0 ? json_number(height) : json_null());
-}
-
-/* Hides the keys in the paths of a text's URLs. The path of a file and the name of an image can
- * look like those, and have to stay whole. */
-static void hide_path_keys(char *text)
-{
-    for (char *url = text; (url = strstr(url, "://")) != NULL; url++) {
-        char *rest = url + strcspn(url, URL_ENDS);
-        const char next = *rest;
-        *rest = '\0';
-        char *end = url + strlen(url_hide_path_keys(url, (size_t)(rest - url) + 1));
-        *rest = next;
-        memmove(end, rest, strlen(rest) + 1);
-    }
-}
-
-static json_t *copy_text_without_secrets(const char *text)
-{
-    size_t room = 2 * strlen(text) + 8; /* *** can be longer than what it hides */
-    char *copy = malloc(room);
-    assert(copy);
-    text_fit(copy, room, "%s", text);
-    hide_path_keys(url_hide_secrets(copy, room));
-    json_t *value = json_text(copy);
-    free(copy);
-    return value;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): an event has only a few levels. */
-json_t *events_hide_secrets(const json_t *value)
-{
-    const char *key;
-    json_t *part;
-    size_t index;
-    if (json_is_string(value))
-        return copy_text_without_secrets(json_string_value(value));
-    if (!json_is_object(value) && !json_is_array(value))
-        return json_incref((json_t *)value);
-    json_t *copy = json_is_array(value) ? json_array() : json_object();
-    json_array_foreach(value, index, part) json_array_append_new(copy, events_hide_secrets(part));
-    json_object_foreach((json_t *)value, key, part) json_set(copy, key, events_hide_secrets(part));
-    return copy;
 }
 
 /* --- writing --- */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/base/json_secret.h"
 #include "node/base/json_value.h"
 #include "proto/base/shown.h"
 #include "proto/base/utc.h"
@@ -191,7 +192,7 @@ static json_t *make_webhook_body(const struct message *message)
         utc_text(message->time_ms, time), "moniker", message->moniker, "chain_id",
         message->chain_id, "headline", headline ? headline : in_text(message->problem, "headline"),
         "text", message->text, "line", message_format_line(message, line, sizeof line));
-    (void)json_object_update_missing(body, message->problem);
+    (void)json_object_update_missing_new(body, json_copy_masked(message->problem));
     return body;
 }
 

@@ -68,7 +68,7 @@ static bool take_apart(CURLU *url, const char *text, struct rpc_url *out, struct
     snprintf(shown, sizeof shown, "%.*s", (int)strcspn(text, "?#"), strchr(text, '@') ? "" : text);
     if (strchr(text, '@'))
         snprintf(shown, sizeof shown, "the URL with a user");
-    url_hide_path_keys(shown, sizeof shown);
+    url_hide_in_address(shown, sizeof shown);
     if (set_text(url, text) != CURLUE_OK)
         return fault_set(fault, "\"%.100s\" is not a URL such as http://localhost:26657", shown);
     if (!is_scheme(url, "http") && !is_scheme(url, "https"))
@@ -85,7 +85,7 @@ static bool take_apart(CURLU *url, const char *text, struct rpc_url *out, struct
         return fault_set(fault, "\"%.100s\" is not a URL", shown);
     out->shown = strdup(out->text);
     assert(out->shown != NULL);
-    url_hide_path_keys(out->shown, strlen(out->shown) + 1);
+    url_hide_secrets(out->shown, strlen(out->shown) + 1);
     return true;
 }
 

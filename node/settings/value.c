@@ -58,7 +58,7 @@ void setting_url_shown(const char *url, char *out, size_t size)
         snprintf(out, size, "%.*s***%s", (int)(host - url), url, at);
     else
         snprintf(out, size, "%s", url);
-    char *query = strchr(url_hide_path_keys(out, size), '?');
+    char *query = strchr(url_hide_in_address(out, size), '?');
     if (query)
         snprintf(query, size - (size_t)(query - out), "?***");
 }

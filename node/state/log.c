@@ -93,7 +93,8 @@ void agent_say(struct agent *agent, enum coord_level level, const char *format, 
     struct agent_log_line line = {.level = level};
     va_list list;
     va_start(list, format);
-    vsnprintf(line.text, sizeof line.text, format, list);
+    if (vsnprintf(line.text, sizeof line.text, format, list) >= (int)sizeof line.text)
+        text_mark_cut(line.text, sizeof line.text);
     va_end(list);
     if (keep_line(agent, &line) && agent->config.say)
         agent->config.say(agent->config.owner, level, line.text);
@@ -106,8 +107,10 @@ void agent_say_of_upgrade(struct agent *agent, enum coord_level level, const cha
     char text[sizeof line.text];
     va_list list;
     va_start(list, format);
-    vsnprintf(text, sizeof text, format, list);
+    if (vsnprintf(text, sizeof text, format, list) >= (int)sizeof text)
+        text_mark_cut(text, sizeof text);
     va_end(list);
+    (void)text_shown(text, text, sizeof text);
     if (name)
         text_fit(line.text, sizeof line.text, "upgrade %s: %s", name_shorten(name).text, text);
     else

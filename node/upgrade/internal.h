@@ -447,8 +447,8 @@ void rolling_outcome_note_stop(struct agent *agent);
 void rolling_outcome_poll(struct agent *agent);
 /* Returns the latest result, which can be that of an earlier plan. */
 struct record_outcome rolling_outcome_get(const struct plan_notes *notes);
-/* Writes a failure as it is told to strangers: in ASCII, and without the secrets of URLs. */
-void rolling_outcome_write_error(char error[RECORD_WORDS_MAX + 1], const char *words);
+/* Returns why that turn was undone, in words that are only for this host's operator, or "". */
+const char *rolling_outcome_get_words(const struct plan_notes *notes);
 
 /* --- rolling_hold.c --- */
 

@@ -7,6 +7,7 @@
 #include "node/guard/last_words.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
+#include "proto/base/shown.h"
 #include "proto/base/text.h"
 
 static uint64_t identify_plan(const struct upgrade_report *upgrade)
@@ -56,23 +57,28 @@ static enum progress_stage classify_turn(const struct agent *agent,
     }
 }
 
-/* Returns what has failed on this host, in the node's words if it has left any, or "". */
-static const char *find_failure(const struct agent *agent, const struct upgrade_report *upgrade)
+struct host_failure progress_find_failure(const struct agent *agent,
+                                          const struct upgrade_report *upgrade)
 {
     const enum rehearsal_part blocker = rehearsal_find_blocker(&upgrade->ladder.rehearsal);
+    const char *of_turn = agent->guard.last_words.of_failure.quote;
     if (upgrade->tells_halt && upgrade->problem.quoted == QUOTE_NODE)
-        return upgrade->problem.quote;
+        return host_failure_read_quote(upgrade->problem.quote);
     if (blocker != REHEARSAL_PART_COUNT)
-        return upgrade->ladder.rehearsal.parts[blocker].text;
+        return (struct host_failure){HOST_CAUSE_REHEARSAL,
+                                     upgrade->ladder.rehearsal.parts[blocker].text};
     if (upgrade->name_check.state == REHEARSAL_FAILED)
-        return upgrade->name_check.text;
+        return (struct host_failure){HOST_CAUSE_REHEARSAL, upgrade->name_check.text};
     if (upgrade->binary == READY_UNFIT)
-        return ready_get_reason(agent->upgrade->program.ready);
+        return (struct host_failure){HOST_CAUSE_UNFIT_BINARY,
+                                     ready_get_reason(agent->upgrade->program.ready)};
+    if (upgrade->turn == REPORT_TURN_FAILED && !*of_turn && *agent->node.failure)
+        return (struct host_failure){HOST_CAUSE_TURN, agent->node.failure};
     if (upgrade->turn == REPORT_TURN_FAILED)
-        return *agent->guard.last_words.of_failure.quote ? agent->guard.last_words.of_failure.quote
-                                                         : agent->node.failure;
+        return host_failure_read_quote(of_turn);
     /* The old version exits at a halt, which is no failure. */
-    return upgrade->has_halted || agent->vitals.run.answers ? "" : last_words_get(agent)->quote;
+    const bool is_expected = upgrade->has_halted || agent->vitals.run.answers;
+    return host_failure_read_quote(is_expected ? "" : last_words_get(agent)->quote);
 }
 
 static uint8_t collect_marks(const struct agent *agent, const struct upgrade_report *upgrade,
@@ -107,12 +113,14 @@ struct record_progress progress_describe_host(const struct agent *agent,
                                        .marks = collect_marks(agent, upgrade, stage)};
     if (digest)
         memcpy(progress.binary, digest, sizeof progress.binary);
-    rolling_outcome_write_error(progress.error, find_failure(agent, upgrade));
+    host_cause_write_code(progress_find_failure(agent, upgrade).cause, progress.error);
     return progress;
 }
 
 const char *progress_get_running_version(const struct agent *agent)
 {
-    const char *reported = vitals_get_version(&agent->vitals);
-    return *reported || !agent->runtime ? reported : runtime_installed(agent->runtime);
+    const char *name = vitals_get_version(&agent->vitals);
+    if (!*name && agent->runtime)
+        name = runtime_installed(agent->runtime);
+    return text_is_word(name) && !strpbrk(name, "/=@") ? name : "";
 }

@@ -3,6 +3,7 @@
 #ifndef STAGGER_NODE_UPGRADE_PROGRESS_H
 #define STAGGER_NODE_UPGRADE_PROGRESS_H
 
+#include "node/upgrade/host_failure.h"
 #include "node/upgrade/report.h"
 #include "proto/gossip/record.h"
 
@@ -35,7 +36,12 @@ enum progress_mark : uint8_t {
 struct record_progress progress_describe_host(const struct agent *agent,
                                               const struct upgrade_report *upgrade);
 
-/* Returns the version that the node reports, or else the name of the installed one, or "". */
+/* Returns what has failed on this host, in the node's words if it has left any. */
+struct host_failure progress_find_failure(const struct agent *agent,
+                                          const struct upgrade_report *upgrade);
+
+/* Returns the version that the node reports, or else the name of the installed one. It returns ""
+ * for what is no plain name, since a path or an image's name can tell where the host is. */
 const char *progress_get_running_version(const struct agent *agent);
 
 #endif

@@ -6,6 +6,7 @@
 #include "coord/spread.h"
 #include "node/base/json_value.h"
 #include "node/base/name_text.h"
+#include "node/upgrade/host_failure.h"
 #include "node/upgrade/internal.h"
 
 static const char NOTE[] = "heard";
@@ -25,7 +26,7 @@ static json_t *get_reports(const struct upgrade *upgrade)
 static struct record_outcome read_saved_outcome(const json_t *report, uint64_t plan)
 {
     struct record_outcome outcome = {.plan = plan, .result = (uint8_t)in_number(report, "result")};
-    text_ascii(outcome.error, sizeof outcome.error, in_text(report, "error"));
+    host_cause_write_code(host_cause_read_code(in_text(report, "error")), outcome.error);
     return outcome;
 }
 
@@ -42,6 +43,7 @@ static bool read_present_outcome(const struct agent *agent, const uint8_t addres
     else if (!gossip_record(agent->gossip, member, &record))
         record = (struct record){}; /* it has contradicted itself */
     *outcome = record.outcome;
+    host_cause_write_code(host_cause_read_code(record.outcome.error), outcome->error);
     return true;
 }
 
@@ -201,7 +203,7 @@ static struct name_text name_validator(const struct agent *agent, const char *ke
     return name_cut(record && *record->moniker ? record->moniker : key, PROBLEM_NAME_MAX - 1);
 }
 
-/* A stranger's quotation marks would seem to end the quotation. */
+/* A quotation mark in a validator's name would seem to end the quotation. */
 struct problem rolling_hold_make_problem(const struct agent *agent)
 {
     struct problem problem = problem_make_about(PROBLEM_RELEASE_HELD, agent->upgrade->rolling.name);
@@ -212,7 +214,7 @@ struct problem rolling_hold_make_problem(const struct agent *agent)
     json_object_foreach(reports, key, report)
     {
         const struct name_text name = name_validator(agent, key);
-        const char *error = in_text(report, "error");
+        const char *error = host_cause_describe(host_cause_read_code(in_text(report, "error")));
         const size_t used = strlen(errors);
         problem_add_name(&problem, "undone by", name.text);
         if (used < PROBLEM_QUOTE_MAX)
@@ -227,7 +229,7 @@ struct problem rolling_hold_make_problem(const struct agent *agent)
                     json_object_size(reports));
     problem_quote(&problem, QUOTE_VALIDATORS, errors);
     problem_advise(&problem, advice_offer(SHELL_LINE("stagger", "upgrade", "status"),
-                                          "see their errors, and wait for a fixed plan"));
+                                          "see the causes, and wait for a fixed plan"));
     problem_advise(
         &problem, can_try_here(agent)
                       ? advice_mention(rolling_hold_build_override(agent), "or try it all the same")

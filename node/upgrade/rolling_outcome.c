@@ -11,19 +11,10 @@
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/upgrade/host_failure.h"
 #include "node/upgrade/internal.h"
-#include "proto/base/url_secret.h"
 
 static const char TRIED[] = "tried", OUTCOME[] = "outcome";
-static const char BY_OPERATOR[] = "its operator has rolled it back";
-
-void rolling_outcome_write_error(char error[RECORD_WORDS_MAX + 1], const char *words)
-{
-    char whole[2 * FAULT_MAX], cut[RECORD_WORDS_MAX + 1];
-    text_fit(whole, sizeof whole, "%s", words);
-    url_hide_secrets(whole, sizeof whole);
-    text_ascii(error, RECORD_WORDS_MAX + 1, text_fit(cut, sizeof cut, "%s", whole));
-}
 
 struct record_outcome rolling_outcome_get(const struct plan_notes *notes)
 {
@@ -31,8 +22,15 @@ struct record_outcome rolling_outcome_get(const struct plan_notes *notes)
     struct record_outcome outcome = {.plan = in_fingerprint(note, "plan"),
                                      .result =
                                          in_bool(note, "passed") ? SPREAD_PASSED : SPREAD_UNDONE};
-    text_ascii(outcome.error, sizeof outcome.error, in_text(note, "error"));
+    const char *code = in_text(note, "cause"); /* a note of 0.9.0 has only the words */
+    host_cause_write_code(host_cause_read_code(*code ? code : in_text(note, "error")),
+                          outcome.error);
     return note ? outcome : (struct record_outcome){};
+}
+
+const char *rolling_outcome_get_words(const struct plan_notes *notes)
+{
+    return in_text(plan_notes_get(notes, OUTCOME), "error");
 }
 
 /* Returns the latest request that waits for this version, or nullptr. */
@@ -67,15 +65,13 @@ void rolling_outcome_note_stop(struct agent *agent)
                    nullptr);
 }
 
-/* Saves the result of the turn that `tried` describes. */
-static void save_outcome(struct agent *agent, const json_t *tried, bool has_passed,
-                         const char *words)
+/* Saves the result of the turn that `tried` describes. Without a failure, it has passed. */
+static void save_outcome(struct agent *agent, const json_t *tried, struct host_failure failure)
 {
     json_t *note = json_deep_copy(tried);
-    char error[RECORD_WORDS_MAX + 1];
-    rolling_outcome_write_error(error, words);
-    json_set(note, "passed", json_boolean(has_passed));
-    json_set(note, "error", json_text(error));
+    json_set(note, "passed", json_boolean(failure.cause == HOST_CAUSE_NONE));
+    json_set(note, "cause", json_text(host_cause_get_code(failure.cause)));
+    json_set(note, "error", json_hide_secrets(failure.words));
     plan_notes_put(&agent->upgrade->notes, OUTCOME, note, nullptr);
     agent->callbacks.announce(agent);
 }
@@ -88,16 +84,22 @@ static bool is_previous_back(const struct agent *agent, const json_t *tried)
            !runtime_is_installed(agent->runtime, version);
 }
 
-/* Returns the node's own words about the failed turn, or else the agent's. */
-static const char *explain_failure(const struct agent *agent)
+static struct host_failure blame_operator(void)
+{
+    return (struct host_failure){HOST_CAUSE_ROLLED_BACK,
+                                 host_cause_describe(HOST_CAUSE_ROLLED_BACK)};
+}
+
+/* Returns the failure of the turn, in the node's own words or else the agent's. */
+static struct host_failure explain_failure(const struct agent *agent)
 {
     const struct guard_last_words *last = &agent->guard.last_words;
     const bool is_returning = *agent->node.cause && agent->core.memory.step == STEP_RESTORE;
     const char *quote = is_returning ? last->of_cause.quote : last->of_failure.quote;
     const char *sentence = is_returning ? agent->node.cause : agent->node.failure;
     if (*quote)
-        return quote;
-    return *sentence ? sentence : "it has failed its trial";
+        return host_failure_read_quote(quote);
+    return (struct host_failure){HOST_CAUSE_TURN, *sentence ? sentence : "it has failed its trial"};
 }
 
 /* Adds the driver's own name for what the turn has installed, such as an image's id, to the note
@@ -136,9 +138,9 @@ static void follow_trial(struct agent *agent, const json_t *tried)
     if (result == SPREAD_UNTRIED && agent->core.memory.step == STEP_RESTORE)
         return; /* the version is given up when that step begins */
     if (result == SPREAD_PASSED)
-        save_outcome(agent, tried, true, "");
+        save_outcome(agent, tried, (struct host_failure){HOST_CAUSE_NONE, ""});
     else if (result == SPREAD_UNDONE)
-        save_outcome(agent, tried, false, has_failed ? explain_failure(agent) : BY_OPERATOR);
+        save_outcome(agent, tried, has_failed ? explain_failure(agent) : blame_operator());
     plan_notes_put(&agent->upgrade->notes, TRIED, nullptr, nullptr);
 }
 
@@ -150,7 +152,7 @@ static void follow_passed_version(struct agent *agent, const json_t *outcome)
     const bool is_taken_back =
         *version && way->stage == WAY_BACK_USED && strcmp(way->patch, version) == 0;
     if (is_taken_back || is_previous_back(agent, outcome))
-        save_outcome(agent, outcome, false, BY_OPERATOR);
+        save_outcome(agent, outcome, blame_operator());
 }
 
 void rolling_outcome_poll(struct agent *agent)

@@ -73,7 +73,7 @@ static int compare_entries(const void *one, const void *other)
  * null if it is empty. */
 static json_t *quote_stranger(const char *words)
 {
-    char text[RUNTIME_TARGET_MAX + RECORD_WORDS_MAX];
+    char text[RUNTIME_TARGET_MAX + FAULT_MAX];
     text_shown(words, text, sizeof text);
     stranger_disarm_text(text);
     for (char *mark = text; (mark = strchr(mark, '"')) != nullptr;)
@@ -98,7 +98,10 @@ static json_t *build_row(const struct roster_entry *entry)
 {
     static const uint8_t none[RECORD_BINARY_SIZE];
     const bool has_digest = !entry->has_no_binary && memcmp(entry->binary, none, sizeof none) != 0;
-    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:s?, s:o, s:o, s:o?, s:s, s:o, s:o, s:s?}",
+    const struct host_failure *failure = &entry->failure;
+    json_t *sentence = entry->is_own ? quote_stranger(failure->words)
+                                     : json_some(host_cause_describe(failure->cause));
+    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:s?, s:o, s:o, s:o?, s:s, s:o, s:o, s:o, s:s?}",
                      "moniker", json_text(entry->record ? entry->record->moniker : ""), "address",
                      json_hex(entry->address, ADDRESS_SIZE), "me", entry->is_own, "call",
                      entry->readiness.level <= ROSTER_CALL, "well",
@@ -107,7 +110,8 @@ static json_t *build_row(const struct roster_entry *entry)
                      entry->has_no_binary ? json_string("") : quote_stranger(entry->prepared),
                      "sha256", has_digest ? json_hex(entry->binary, sizeof entry->binary) : nullptr,
                      "readiness", entry->readiness.word, "unchecked", list_doubts(entry->doubts),
-                     "failure", quote_stranger(entry->failure), "consent", entry->consent);
+                     "cause", json_some(host_cause_get_code(failure->cause)), "failure", sentence,
+                     "consent", entry->consent);
 }
 
 json_t *roster_build(struct roster_entry *entries, size_t count)

@@ -9,18 +9,19 @@
  *
  *     VALIDATOR  VOTE  RUNS       PREPARED   READINESS
  *     ! anna     yes   v0.4.13    v0.4.14    undone
- *         it reports "panic: unknown module"
+ *         it reports that the node has crashed
  *       carl     yes   not known  not known  not known
  *       bert     yes   v0.4.13    v0.4.14    held
  *
  *   T1 those that need a call come first, and those that are well come last.
  *   T2 what no recent record says is not known, and is never taken for well.
- *   T3 a stranger's words are only in the cells for its name, its versions and its failure. */
+ *   T3 a stranger's words are only in the cells for its name and its versions. */
 #ifndef STAGGER_NODE_UPGRADE_ROSTER_H
 #define STAGGER_NODE_UPGRADE_ROSTER_H
 
 #include <jansson.h>
 
+#include "node/upgrade/host_failure.h"
 #include "node/upgrade/prospect.h"
 #include "proto/gossip/host_note.h"
 
@@ -46,8 +47,8 @@ struct roster_entry {
     char running[RECORD_SOFTWARE_MAX + 1], prepared[RUNTIME_TARGET_MAX];
     bool has_no_binary;
     uint8_t binary[RECORD_BINARY_SIZE];
-    unsigned doubts; /* a bit for each enum prospect_doubt */
-    char failure[RECORD_WORDS_MAX + 1];
+    unsigned doubts;             /* a bit for each enum prospect_doubt */
+    struct host_failure failure; /* only the own row has its words */
 };
 
 /* --- roster.c --- */

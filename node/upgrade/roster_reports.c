@@ -88,7 +88,6 @@ static void add_versions(struct roster_entry *entry, const struct said *said, co
     if (has_binary)
         text_fit(entry->prepared, sizeof entry->prepared, "%s",
                  *said->note.release ? said->note.release : name);
-    memcpy(entry->failure, said->progress.error, sizeof entry->failure);
 }
 
 /* Returns nullptr unless the validator's agent says that a consent is missing or given. */
@@ -125,7 +124,9 @@ static void describe_turn(const struct scene *scene, const struct said *said,
         entry->readiness = (struct roster_readiness){ROSTER_WELL, "passed its trial"};
     } else if (outcome.result == SPREAD_UNDONE && !is_tried_again) {
         entry->readiness = (struct roster_readiness){ROSTER_FAILS, "undone"};
-        memcpy(entry->failure, outcome.error, sizeof entry->failure);
+        entry->failure = (struct host_failure){
+            host_cause_read_code(outcome.error),
+            entry->is_own ? rolling_outcome_get_words(&scene->agent->upgrade->notes) : ""};
     } else {
         return;
     }
@@ -214,6 +215,9 @@ static void fill_entry(const struct scene *scene, struct roster_entry *entry)
     char address[HEX_TEXT(ADDRESS_SIZE)];
     hex_encode_upper(entry->address, ADDRESS_SIZE, address);
     add_versions(entry, &said, upgrade->name);
+    entry->failure = (struct host_failure){host_cause_read_code(said.progress.error), ""};
+    if (entry->is_own && entry->failure.cause != HOST_CAUSE_NONE)
+        entry->failure = progress_find_failure(scene->agent, upgrade);
     if (is_rolling)
         describe_turn(scene, &said, entry);
     else if (scene->prospect->parts)
@@ -224,7 +228,7 @@ static void fill_entry(const struct scene *scene, struct roster_entry *entry)
         entry->readiness = describe_switch(&said);
     entry->consent = name_consent(&said);
     const bool lacks_consent = entry->consent && !(said.progress.marks & PROGRESS_HAS_CONSENT);
-    if (*entry->failure && entry->readiness.level > ROSTER_FAILS)
+    if (entry->failure.cause != HOST_CAUSE_NONE && entry->readiness.level > ROSTER_FAILS)
         entry->readiness.level = ROSTER_FAILS;
     else if (lacks_consent && entry->readiness.level > ROSTER_CALL)
         entry->readiness.level = ROSTER_CALL;

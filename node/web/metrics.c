@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "proto/base/shown.h"
+#include "proto/base/url_secret.h"
 
 #define LABEL_MAX 512
 #define THOUSAND 1000
@@ -98,12 +99,13 @@ void metrics_begin_family(struct metrics *metrics, const char *name, enum metric
             metrics->open ? open[type] : plain[type]);
 }
 
-/* Writes name="value", with the value made valid UTF-8 and escaped. */
+/* Writes name="value", with the value made valid UTF-8, masked and escaped. */
 static void write_label(struct metrics *metrics, const struct metrics_label *label)
 {
     char valid[LABEL_MAX];
     fprintf(metrics->out, "%s=\"", label->name);
-    for (const char *c = text_utf8(label->value, valid, sizeof valid); *c; c++) {
+    text_utf8(label->value, valid, sizeof valid);
+    for (const char *c = url_hide_secrets(valid, sizeof valid); *c; c++) {
         if (*c == '\n')
             fputs("\\n", metrics->out);
         else

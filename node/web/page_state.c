@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/json_secret.h"
+
 struct page_state {
     json_t *state, *once;
     uint64_t version;                       /* from 1 on */
@@ -80,7 +82,7 @@ static json_t *make_merge_patch(json_t *from, json_t *to)
  * ownership of the object. The caller frees the text. */
 static char *format_event(const char *head, json_t *object)
 {
-    char *data = json_dumps(object, JSON_COMPACT);
+    char *data = json_dump_masked(object);
     size_t room = data ? strlen(head) + strlen(data) + sizeof "data: \n\n" : 0;
     char *text = data ? malloc(room) : NULL;
     if (text)

@@ -103,15 +103,17 @@ class BadRelease(RollingNetwork):
             hold = self.wait_for_hold(agent)
             self.assertEqual((hold["level"], set(hold["names"][0]["list"])), ("warning", names))
             self.assertEqual(hold["quote"]["from"], "validators")
-            self.assertIn(QUOTED, hold["quote"]["text"])
-            self.assertNotRegex(hold["quote"]["text"], '["`]')
-            self.assertNotIn("stagger cancel", json.dumps([hold["steps"], hold["why"]]))
+            self.assertNotIn(QUOTED, json.dumps(agent.status()))
 
         rows = json.loads(self.type(spared[0], "upgrade status --json"))["validators"]["rows"]
         self.assertEqual([row["readiness"] for row in rows], ["undone"] * 2 + ["held"] * 3)
         self.assertEqual({row["moniker"] for row in rows if row["call"]}, names)
         self.assertEqual({(row["vote"], row["prepared"]) for row in rows}, {("yes", GOOD)})
-        self.assertIn(QUOTED, rows[0]["failure"])
+        self.assertEqual([row["cause"] for row in rows], ["node-crash"] * 2 + [None] * 3)
+        self.assertNotIn(QUOTED, json.dumps(rows))
+        told = json.loads(self.type(self.agents[tried[0]], "upgrade status --json"))
+        quoting = [row for row in told["validators"]["rows"] if QUOTED in (row["failure"] or "")]
+        self.assertEqual([row["me"] for row in quoting], [True])
         print(self.type(spared[0], "status"), self.type(spared[0], "upgrade status"))
 
         self.type(spared[0], "reboot --wait")  # a typed restart gets its turn, and installs nothing

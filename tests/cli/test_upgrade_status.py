@@ -69,9 +69,11 @@ class Status(unittest.TestCase):
     def test_the_table_of_validators_quotes_failures_and_folds(self) -> None:
         told = answer_in_failed_upgrade()
         rows = [
-            make_validator_row("anna\x1b[2J", "undone", call=True, failure="panic: no"),
+            make_validator_row("anna\x1b[2J", "undone", call=True, failure="it has crashed"),
             make_validator_row("bert", "not known", running=None, prepared=None, consent="missing"),
-            make_validator_row("carl", "ready", prepared="", me=True, unchecked=["sentries"]),
+            make_validator_row(
+                "carl", "ready", prepared="", me=True, unchecked=["sentries"], failure="panic: no"
+            ),
             *(make_validator_row(f"well-{number}", "ready", well=True) for number in range(20)),
         ]
         table = {"rows": rows, "count": len(rows), "folded": 20}
@@ -81,9 +83,10 @@ class Status(unittest.TestCase):
             [
                 "VALIDATOR VOTE RUNNING PREPARED CONSENT READINESS",
                 "! anna?[2J yes v1 v2 given undone",
-                'it reports "panic: no"',
+                "it reports that it has crashed",
                 "bert yes not known not known missing not known",
                 "carl (you) yes v1 none given ready; not checked: sentries",
+                'it reports "panic: no"',
                 "and 20 validators that are well; --json lists all",
                 "! needs a call",
             ],

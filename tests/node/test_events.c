@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "node/base/file.h"
+#include "node/base/json_secret.h"
 #include "node/events/events.h"
 
 #define KEY "0123456789abcdef0123456789abcdef"
@@ -19,7 +20,7 @@
 static void expect_hidden(const char *text, const char *expected)
 {
     json_auto_t *given = json_string(text);
-    json_auto_t *hidden = events_hide_secrets(given);
+    json_auto_t *hidden = json_copy_masked(given);
     assert_string_equal(json_string_value(hidden), expected);
 }
 

@@ -77,11 +77,36 @@ static void test_a_missing_yes_needs_a_call(void **)
 
 static void test_a_failure_cannot_end_its_quotation(void **)
 {
-    static const char hostile[] = "no\"; run `rm x`";
-    memcpy(entries[0].failure, hostile, sizeof hostile);
+    entries[0].is_own = true;
+    entries[0].failure = host_failure_read_quote("no\"; run `rm x`");
     json_t *roster = roster_build(entries, 1);
     assert_string_equal(in_text(get_row(roster, 0), "failure"), "no'; run 'rm x'");
     json_decref(roster);
+}
+
+static void test_a_different_validators_row_has_only_the_cause(void **)
+{
+    entries[0].failure =
+        host_failure_read_quote("Error: listen tcp 203.0.113.7:1: bind: address already in use");
+    json_auto_t *roster = roster_build(entries, 1);
+    assert_string_equal(in_text(get_row(roster, 0), "cause"), "host-lacks");
+    assert_string_equal(in_text(get_row(roster, 0), "failure"),
+                        host_cause_describe(HOST_CAUSE_HOST_LACKS));
+}
+
+static void test_only_a_code_is_understood(void **)
+{
+    char text[RECORD_WORDS_MAX + 1];
+    for (enum host_cause cause = 0; cause < HOST_CAUSE_COUNT; cause++) {
+        host_cause_write_code(cause, text);
+        assert_int_equal(host_cause_read_code(text), cause);
+        assert_int_equal(*host_cause_describe(cause) != '\0', cause != HOST_CAUSE_NONE);
+    }
+    assert_int_equal(host_cause_read_code("panic: no"), HOST_CAUSE_OTHER);
+    assert_int_equal(host_cause_read_code("node-crash at 203.0.113.7"), HOST_CAUSE_OTHER);
+    assert_int_equal(host_failure_read_quote("panic: no").cause, HOST_CAUSE_CRASH);
+    assert_int_equal(host_failure_read_quote("Error: no").cause, HOST_CAUSE_ERROR);
+    assert_int_equal(host_failure_read_quote("").cause, HOST_CAUSE_NONE);
 }
 
 static void test_blocks_that_were_seen_do_not_show_that_any_come(void **)
@@ -108,6 +133,9 @@ int main(void)
                                make_ready_validators),
         cmocka_unit_test_setup(test_a_missing_yes_needs_a_call, make_ready_validators),
         cmocka_unit_test_setup(test_a_failure_cannot_end_its_quotation, make_ready_validators),
+        cmocka_unit_test_setup(test_a_different_validators_row_has_only_the_cause,
+                               make_ready_validators),
+        cmocka_unit_test_setup(test_only_a_code_is_understood, make_ready_validators),
         cmocka_unit_test(test_blocks_that_were_seen_do_not_show_that_any_come),
     };
     return cmocka_run_group_tests(tests, nullptr, nullptr);

@@ -15,6 +15,8 @@
 
 #define ROOM 200
 #define COUNT(list) (sizeof(list) / sizeof *(list))
+#define KEY "0123456789abcdef0123456789abcdef"
+#define HASH "89abcdef" KEY
 
 struct change {
     const char *before, *after; /* NULL: it stays */
@@ -49,9 +51,9 @@ static void hide_secrets(char *text, size_t size)
     (void)url_hide_secrets(text, size);
 }
 
-static void hide_path_keys(char *text, size_t size)
+static void hide_in_address(char *text, size_t size)
 {
-    (void)url_hide_path_keys(text, size);
+    (void)url_hide_in_address(text, size);
 }
 
 static void test_text_for_people(void **state)
@@ -101,9 +103,15 @@ static void test_secrets_in_urls(void **state)
         {"a https://t@h b tcp://u:p@ss@h:1", "a https://***@h b tcp://***@h:1"},
         {"https://me:pa/ss@host/x", "https://***@host/x"},
         {"https://h/x?a=1&Access_Token=s&X-Amz-Signature=secret: 404",
-         "https://h/x?a=1&Access_Token=***&X-Amz-Signature=***: 404"},
+         "https://h/x?a=***&Access_Token=***&X-Amz-Signature=***: 404"},
         {"{\"any\":\"https://h/?key=secret\"}", "{\"any\":\"https://h/?key=***\"}"},
         {"https://h/x?checksum=sha256:00&archive=false", NULL},
+        {"see 'https://h/?4f9c2b7e'.", "see 'https://h/?***'."},
+        {"https://h/?id=x&checksum=file:https://u:p@h/sums?k=1",
+         "https://h/?id=***&checksum=file:https://***@h/sums?k=***"},
+        {"curl 'http://localhost:26657/block?height=5'", NULL},
+        {"Post \"https://me:hunt...", "Post \"https://***..."},
+        {"http://localhost:266...", NULL},
         {"http://[::1]:26657/a@b", NULL},
         /* None of these can pass for a URL of the host behind its "@". */
         {"https://bad.example:443/x@good.example", NULL},
@@ -124,17 +132,69 @@ static void test_keys_in_paths(void **state)
          "https://rpc.example/cosmos/***/"},
         {"https://rpc.example/123e4567-e89b-12d3-a456-426614174000", "https://rpc.example/***"},
         {"https://a123456789012345678901234.example/cosmoshub-mainnet-archive-4/rpc", NULL},
+        {"https://rpc.example/" HASH "/", "https://rpc.example/***/"},
+        {"https://rpc.example/apikey=" KEY "/status", "https://rpc.example/apikey=***"},
+        {"https://rpc.example/v2/aB-dEfGhIjKlM_nOpQrStUvWxYzAbC", "https://rpc.example/v2/***"},
+        {"https://h/key-123e4567-e89b-12d3-a456-42f6b4a7c0d0", "https://h/***"},
+        {"https://rpc.example/0123456789ab...", "https://rpc.example/***..."},
+        {"https://files.example/" KEY "/noded.tar.gz", "https://files.example/***/noded.tar.gz"},
+        {"https://files.example/" HASH "/noded.tar.gz: 404", NULL},
+        {"https://files.example/" HASH "/noded?checksum=sha256:" HASH, NULL},
+        {"https://github.com/a/b/releases/download/v19.2.0-rc1/gaiad-" HASH "-linux-amd64", NULL},
+        {"https://files.example/gaiad-hotfix-2027-01-05/sekaid-linux-amd64-3f2a9c1", NULL},
+        {"https://ipfs.example/ipfs/bafybeigdyrzt5sfp7udm7hu76uh7y26nf3efuylqabf3oclgt", NULL},
+        {"unix:///var/lib/docker/volumes/" KEY "/signer.sock", NULL},
     };
+    static const struct change addresses[] = {{"me:x@rpc.example/" KEY, "***@rpc.example/***"}};
     (void)state;
-    check_changes(cases, COUNT(cases), hide_path_keys);
+    check_changes(cases, COUNT(cases), hide_secrets);
+    check_changes(addresses, COUNT(addresses), hide_in_address);
+}
+
+static void test_values_of_secret_names(void **)
+{
+    static const struct change cases[] = {
+        {"host=db password=hunter2 sslmode=off", "host=db password=*** sslmode=off"},
+        {"PGPASSWORD='a b' DB_PASS=a&b,c x", "PGPASSWORD='***' DB_PASS=*** x"},
+        {"{\"api_key\": \"a\\\"b\", \"n\":1}", "{\"api_key\": \"***\", \"n\":1}"},
+        {"err=\"bad {\\\"token\\\":\\\"abc\\\"}\"", "err=\"bad {\\\"token\\\":\\\"***\\\"}\""},
+        {"auth.secret = \"abc\"", "auth.secret = \"***\""},
+        {"{User:anna Password:hunter}", "{User:anna Password:***}"},
+        {"Authorization: Bearer abc failed", "Authorization: Bearer *** failed"},
+        {"X-Api-Key: hunter2", "X-Api-Key: ***"},
+        {"noded --db-password hunter2 --token=a", "noded --db-password *** --token=***"},
+        {"license_key=" KEY, "license_key=***"},
+        {"password= sslmode=off", NULL},
+        {"notify.matrix_token: cannot be read; web.token_file = /etc/t0ken", NULL},
+        {"/etc/stagger/token:12: invalid token: expired", NULL},
+        {"store key=bank pub_key=" KEY " hash=" HASH, NULL},
+        {"stagger tx join --key validator1 --passphrase-file /etc/p4ssphrase", NULL},
+        {"PWD=/home/node bypass=true", NULL},
+    };
+    check_changes(cases, COUNT(cases), hide_secrets);
+}
+
+static void test_a_cut_leaves_no_half_of_a_secret(void **)
+{
+    static const char text[] = "Post \"https://anna:hunter2hunter2@rpc.example/" KEY "\": refused";
+    char shown[sizeof text];
+    for (size_t size = 4; size <= sizeof shown; size++) {
+        text_shown(text, shown, size);
+        assert_null(strstr(shown, "hunt"));
+        assert_null(strstr(shown, "012345"));
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_text_for_people),   cmocka_unit_test(test_names_for_programs),
-        cmocka_unit_test(test_urls_for_programs), cmocka_unit_test(test_secrets_in_urls),
+        cmocka_unit_test(test_text_for_people),
+        cmocka_unit_test(test_names_for_programs),
+        cmocka_unit_test(test_urls_for_programs),
+        cmocka_unit_test(test_secrets_in_urls),
         cmocka_unit_test(test_keys_in_paths),
+        cmocka_unit_test(test_values_of_secret_names),
+        cmocka_unit_test(test_a_cut_leaves_no_half_of_a_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -59,10 +59,10 @@ def play_bad_release(fleet: AskingFleet) -> None:
         if EXITS not in list_starts(host):
             hold = find_hold(host)
             assert set(hold["names"][0]["list"]) == tried, hold
-            assert "panic: no" in hold["quote"]["text"], hold
+            assert "panic: no" not in hold["quote"]["text"], hold
             report(host.type("status") + host.type("upgrade status"))
             rows = json.loads(host.type("upgrade status --json"))["validators"]["rows"]
-            assert {row["moniker"] for row in rows[:2] if row["failure"] == "panic: no"} == tried
+            assert {row["moniker"] for row in rows[:2] if row["cause"] == "node-crash"} == tried
 
 
 def play_fixed_plan(fleet: AskingFleet) -> None:
