@@ -18,7 +18,7 @@ static int list_write(const struct setting_row *row, const struct setting_value 
                       FILE *out)
 {
     char shown[URL_SHOWN_MAX];
-    int used = 0;
+    int used = value->item_count == 0 ? fprintf(out, SETTINGS_NONE) : 0;
     for (uint32_t i = 0; i < value->item_count; i++) {
         const char *item = value->items[i];
         bool masked = row->kind == SETTING_IS_URLS && !whole;

@@ -312,6 +312,12 @@ uint32_t settings_urls(const struct settings *settings, const char *urls[SETTING
     return count;
 }
 
+bool settings_has_no_witness(const struct settings *settings)
+{
+    const struct setting_value *others = value_of(settings, SETTING_CHAIN_OTHERS);
+    return others->given && others->item_count == 0;
+}
+
 const struct chain_driver *settings_chain(const struct settings *settings)
 {
     return chain_drivers[settings_choice(settings, SETTING_CHAIN_KIND)];

@@ -229,6 +229,12 @@ uint32_t settings_list(const struct settings *settings, enum setting setting,
 /* chain.node, then chain.others, without repetitions; returns how many. */
 uint32_t settings_urls(const struct settings *settings, const char *urls[SETTINGS_LIST_MAX + 1]);
 
+#define SETTINGS_NONE "none"
+
+/* Returns whether chain.others is `none`, which leaves its list empty. The operator thereby says
+ * that he stops any spare himself before `unpause`. A setting that is merely unset says nothing. */
+bool settings_has_no_witness(const struct settings *settings);
+
 /* What the chain of chain.kind is like (proto/chain/chain.h). */
 const struct chain_driver *settings_chain(const struct settings *settings);
 bool settings_watches_only(const struct settings *settings); /* no transactions, no account */

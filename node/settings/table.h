@@ -35,7 +35,9 @@ IS_TEXT(CHAIN_ID, "chain", "id", "chain-id", NULL, 1, 50, "ID",
         "the chain id that the nodes must have; by default the one that they report")
 IS_URL(CHAIN_NODE, "chain", "node", "node", "http://127.0.0.1:26657", "RPC of your own node")
 SETTING(CHAIN_OTHERS, "chain", "others", "others", SETTING_IS_URLS, NULL, 0, SETTINGS_LIST_MAX,
-        NULL, "URLS", "RPC of other nodes, for comparison and as a fallback")
+        NULL, "URLS",
+        "RPC of other nodes, which are witnesses of a spare and a fallback; or `none` if you will "
+        "yourself stop any spare before `unpause`")
 IS_PATH(CHAIN_CA_FILE, "chain", "ca_file", "ca-file", NULL, "FILE",
         "certificates to trust for https; downloads also trust the system's")
 IS_TEXT(CHAIN_PREFIX, "chain", "prefix", "prefix", NULL, 1, 32, "TEXT",

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "node/settings/internal.h"
@@ -32,6 +33,12 @@ static const char *const expected_texts[] = {
 static struct value_rule rule_of(const struct setting_row *row)
 {
     return (struct value_rule){(enum value_kind)row->kind, row->min, row->max, row->choices};
+}
+
+/* Returns whether the list can be declared empty. */
+static bool takes_none(const struct setting_row *row)
+{
+    return row == setting_row(SETTING_CHAIN_OTHERS);
 }
 
 void setting_expected(const struct setting_row *row, char out[VALUE_EXPECTED_MAX])
@@ -159,6 +166,8 @@ static bool seed_is_good(const char *seed)
 static bool item_check(const struct setting_row *row, const char *item, uint32_t number,
                        struct fault *fault)
 {
+    if (takes_none(row) && strcasecmp(item, SETTINGS_NONE) == 0)
+        return fault_set(fault, "write either URLs or the word " SETTINGS_NONE ", by itself");
     if (row->kind == SETTING_IS_URLS)
         return url_is_good(item) ||
                fault_set(fault, "number %u of the list is not a URL such as http://127.0.0.1:26657",
@@ -280,6 +289,8 @@ static bool kind_parse(const struct setting_row *row, const char *text, enum set
     bool good = false;
     switch (row->kind) {
     case SETTING_IS_URLS:
+        return (takes_none(row) && strcasecmp(text, SETTINGS_NONE) == 0) ||
+               list_parse(row, text, value, fault);
     case SETTING_IS_ENDPOINTS:
     case SETTING_IS_SEEDS:
         return list_parse(row, text, value, fault);

@@ -374,7 +374,8 @@ static bool fetch_genesis_from_others(const struct attempt_work *work, const cha
     bool good = false;
     (void)fault_set(work->fault, "chain.others has no node that could provide the new genesis: "
                                  "add one, and restart the agent");
-    struct session *session = settings_given(settings, SETTING_CHAIN_OTHERS)
+    const char *others[SETTINGS_LIST_MAX];
+    struct session *session = settings_list(settings, SETTING_CHAIN_OTHERS, others) > 0
                                   ? session_open_any("upgrade step", settings, work->fault)
                                   : NULL;
     uint32_t count = session ? rpc_endpoint_count(chain_rpc(session_chain(session))) : 0;

@@ -313,6 +313,31 @@ static void a_refused_value_changes_nothing(void **state)
     settings_destroy(&settings);
 }
 
+static void only_the_word_none_declares_no_witness(void **state)
+{
+    (void)state;
+    struct settings *settings = fresh();
+    struct fault fault;
+    const char *urls[SETTINGS_LIST_MAX + 1];
+    assert_false(settings_has_no_witness(settings));
+    assert_false(settings_read_flag(settings, SETTING_CHAIN_OTHERS, "", &fault));
+    assert_false(settings_read_flag(settings, SETTING_CHAIN_OTHERS, "none,http://a", &fault));
+    assert_false(settings_read_flag(settings, SETTING_CHAIN_OTHERS, "http://a none", &fault));
+    assert_false(settings_read_flag(settings, SETTING_GROUP_MEMBERS, "none", &fault));
+    assert_false(settings_has_no_witness(settings));
+
+    accepted(settings, "[chain]\r\nothers = \"None\" ; no spare\r\n");
+    assert_true(settings_has_no_witness(settings));
+    assert_int_equal(settings_urls(settings, urls), 1);
+    char *text = printed(settings);
+    assert_non_null(strstr(text, "others = none "));
+    free(text);
+
+    assert_true(settings_read_flag(settings, SETTING_CHAIN_OTHERS, "http://a", &fault));
+    assert_false(settings_has_no_witness(settings));
+    settings_destroy(&settings);
+}
+
 /* --- secrets --- */
 
 static void secrets_stay_out(void **state)
@@ -600,6 +625,7 @@ int main(void)
         cmocka_unit_test(fragments_name_themselves),
         cmocka_unit_test(variables_are_named),
         cmocka_unit_test(a_refused_value_changes_nothing),
+        cmocka_unit_test(only_the_word_none_declares_no_witness),
         cmocka_unit_test(secrets_stay_out),
         cmocka_unit_test(commands_keep_their_arguments),
         cmocka_unit_test(seeds_and_endpoints),
