@@ -9,7 +9,7 @@ from pathlib import Path
 from tests import SOURCE
 from tests.support.net import skip
 
-LAST_RELEASE = "2825d243"  # 0.8.0
+LAST_RELEASE = "be4264cd"  # 0.9.0
 
 
 def has_commit(commit: str) -> bool:
