@@ -111,19 +111,13 @@ static bool is_ours(const struct control_talk *talk, const char *path, const jso
     return false;
 }
 
-/* Asks for the status. If no agent can be reached, or it is too old, the fault says what to type for `command`. */
+/* Asks for the status. If no agent can be reached, the fault says what to type for `command`. */
 static enum control_heard ask_status(struct control_wait *wait, const char *command,
                                      json_t **status, struct fault *fault)
 {
     enum control_heard heard =
         control_wait_ask(wait, json_pack("{s:s}", "command", "status"), status, fault);
     int why = errno;
-    if (heard == CONTROL_HEARD && in_bool(*status, "ok") && no_agent_is_too_old(*status)) {
-        json_decref(*status);
-        *status = NULL;
-        no_agent_explain_age(wait->settings, fault);
-        return CONTROL_TOO_OLD;
-    }
     if (heard != CONTROL_UNREAD)
         return heard;
     no_agent_explain_error(wait->settings, command, why, fault);
@@ -227,19 +221,11 @@ void control_add_sudo_user(json_t *request)
         json_set(request, "sudo_user", json_text(text_shown(user, shown, sizeof shown)));
 }
 
-bool control_is_root_hidden(const char *path)
+void control_add_root(json_t *request, const char *path)
 {
-    return rights_find_caller() == 0 &&
-           (rights_are_reduced() || rights_find_controller(path).uid != 0);
-}
-
-/* An agent of 0.8.0 would refuse the key. Its status lacks `incident`. */
-void control_add_root(json_t *request, const char *path, const json_t *status)
-{
-    if (control_is_root_hidden(path) && json_object_get(status, "incident"))
+    if (rights_find_caller() == 0 &&
+        (rights_are_reduced() || rights_find_controller(path).uid != 0))
         json_set(request, "was_root", json_true());
-    else
-        json_object_del(request, "was_root");
 }
 
 /* Asks who is there first, so that no command is obeyed by the wrong agent, or days later by one that hangs now. */
@@ -256,7 +242,7 @@ static enum command_status meet(const struct control_talk *talk, struct control_
         return COMMAND_NO_NETWORK;
     }
     bool good = is_ours(talk, wait->path, status);
-    control_add_root(request, wait->path, status);
+    control_add_root(request, wait->path);
     *who = '\0';
     if (good && *in_text(status, "address") && !*in_text(status, "moniker"))
         snprintf(who, WHO_MAX, "%.8s on %s", in_text(status, "address"),

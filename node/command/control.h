@@ -67,10 +67,8 @@ void print_estimate(FILE *out, const char *label, const json_t *object);
 
 /* Adds who has called sudo to a request, for the agent's history. */
 void control_add_sudo_user(json_t *request);
-/* Returns whether root has started this command, and it connects to this socket as a different
- * user. */
-bool control_is_root_hidden(const char *path);
-/* Adds that to a request, for the history of the agent that has this status. */
-void control_add_root(json_t *request, const char *path, const json_t *status);
+/* Adds to a request, for the agent's history, that root has started this command, if it connects to
+ * this socket as a different user. */
+void control_add_root(json_t *request, const char *path);
 
 #endif

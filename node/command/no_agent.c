@@ -287,17 +287,6 @@ void no_agent_explain_error(const struct settings *settings, const char *command
         stderr_say(command, "note: %s", left.text);
 }
 
-void no_agent_explain_age(const struct settings *settings, struct fault *fault)
-{
-    char service[SETTINGS_SERVICE_MAX], how[FAULT_MAX] = "restart it with this program";
-    if (remedy_find_service(settings, service))
-        text_fit(how, sizeof how, "`%ssystemctl restart %s`",
-                 rights_find_caller() == 0 ? "" : "sudo ", service);
-    (void)fault_set(
-        fault, "the running agent is of a release before " NO_AGENT_OLDEST ", so update it: %s",
-        how);
-}
-
 bool no_agent_check_user_may_run(const struct settings *settings, const char *command,
                                  struct fault *fault)
 {

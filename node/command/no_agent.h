@@ -12,21 +12,7 @@
 #ifndef STAGGER_NODE_COMMAND_NO_AGENT_H
 #define STAGGER_NODE_COMMAND_NO_AGENT_H
 
-#include <jansson.h>
-
 #include "node/settings/settings.h"
-
-#define NO_AGENT_OLDEST "0.8.0" /* the first release whose agents a command talks to */
-
-/* Returns whether an agent's status, or its answer to /concerns, is of a release before
- * NO_AGENT_OLDEST. That release has added the key `verdict` to both. */
-static inline bool no_agent_is_too_old(const json_t *answer)
-{
-    return !json_object_get(answer, "verdict");
-}
-
-/* Says that the agent of these settings is too old, and how to update it. */
-void no_agent_explain_age(const struct settings *settings, struct fault *fault);
 
 /* Adds the likely cause and advice to `fault`, which holds the error of control_ask(). `why` is the
  * errno of that call. */

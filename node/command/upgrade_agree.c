@@ -50,13 +50,10 @@ static json_t *send_plan(struct command_call *call, const struct upgrade_agreeme
     json_t *request = json_pack("{s:s, s:o, s:I, s:b, s:b}", "command", "agree", "name",
                                 json_text(wish->name), "height", (json_int_t)wish->height,
                                 "stays_down", wish->stays_down, "check", only_checks);
-    if (!only_checks)
+    if (!only_checks) {
         control_add_sudo_user(request);
-    json_auto_t *status = NULL;
-    if (!only_checks && control_is_root_hidden(path) &&
-        control_wait_ask(&wait, json_pack("{s:s}", "command", "status"), &status, &call->fault) ==
-            CONTROL_HEARD)
-        control_add_root(request, path, status);
+        control_add_root(request, path);
+    }
     enum control_heard heard = control_wait_ask(&wait, request, &answer, &call->fault);
     *is_absent =
         heard == CONTROL_UNREAD && wait.lost_ms == 0 && (errno == ENOENT || errno == ECONNREFUSED);

@@ -412,8 +412,7 @@ static int compare_with_pending_upgrade(struct command_call *call)
         return COMMAND_DONE;
     }
     /* A dry run with a height is a question to the agent, and waits for it only once. */
-    if (heard == CONTROL_TOO_OLD ||
-        (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0)) {
+    if (heard == CONTROL_TIMEOUT && args->dry_run && args->height > 0) {
         call->fault = fault;
         prepare_print_early_failure(call, COMMAND_NO_NETWORK);
         return COMMAND_NO_NETWORK;

@@ -7,7 +7,6 @@
 
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
-#include "node/command/no_agent.h"
 #include "node/command/watch_compare.h"
 #include "node/command/watch_row.h"
 #include "node/rpc/http.h"
@@ -77,9 +76,8 @@ static void note_wrong_answer(struct watched *one, const struct rpc_http_answer 
                                : "its agent needs its token: write x:TOKEN@ before the host");
     else
         snprintf(one->trouble, sizeof one->trouble,
-                 "no agent answers there (HTTP %ld): expected the address of its web.listen%s",
-                 answer->status,
-                 answer->status == 404 ? "; update an agent from before " NO_AGENT_OLDEST : "");
+                 "no agent answers there (HTTP %ld): expected the address of its web.listen",
+                 answer->status);
 }
 
 static void on_concerns_answered(void *owner, void *subject, const struct rpc_http_answer *answer)
@@ -92,10 +90,6 @@ static void on_concerns_answered(void *owner, void *subject, const struct rpc_ht
     one->was_polled = true;
     if (!json_is_array(json_object_get(body, "concerns"))) {
         note_wrong_answer(one, answer);
-    } else if (no_agent_is_too_old(body)) {
-        snprintf(one->trouble, sizeof one->trouble,
-                 "its agent is of a release before " NO_AGENT_OLDEST
-                 ": update stagger on that host");
     } else {
         json_decref(one->row);
         one->row = watch_row_read_concerns(body);

@@ -107,8 +107,7 @@ enum control_heard {
     CONTROL_HEARD,
     CONTROL_ENDED,
     CONTROL_TIMEOUT,
-    CONTROL_UNREAD,  /* it has ended, and the agent has certainly not read the request */
-    CONTROL_TOO_OLD, /* only for a status: commands refuse the agent that has sent it */
+    CONTROL_UNREAD, /* it has ended, and the agent has certainly not read the request */
 };
 
 /* Says why the agent at the other end does not answer, as far as that can be seen. */

@@ -68,24 +68,14 @@ static struct said hear_validator(const struct scene *scene, const struct roster
     return said;
 }
 
-/* An agent of 0.8.0 tells of its binary only in the statement. For a node that does not answer, an
- * agent reports the installed version, which might not run. */
+/* For a node that does not answer, an agent reports the installed version, which might not run. */
 static void add_versions(struct roster_entry *entry, const struct said *said, const char *name)
 {
-    static const uint8_t none[RECORD_BINARY_SIZE];
-    const enum roll_word word = said->statement.words.word;
-    const bool has_progress = said->progress.plan != 0;
     if (!(said->record.progress.marks & PROGRESS_NODE_IS_DOWN))
         memcpy(entry->running, said->record.software, sizeof entry->running);
-    memcpy(entry->binary, has_progress ? said->progress.binary : said->statement.program,
-           sizeof entry->binary);
-    const bool has_binary = has_progress
-                                ? said->progress.marks & PROGRESS_HAS_BINARY
-                                : word >= ROLL_READY || memcmp(entry->binary, none, sizeof none);
-    entry->has_no_binary = has_progress
-                               ? said->progress.marks & PROGRESS_HAS_NO_BINARY
-                               : said->statement.missing & STATEMENT_NO_PROGRAM && !has_binary;
-    if (has_binary)
+    memcpy(entry->binary, said->progress.binary, sizeof entry->binary);
+    entry->has_no_binary = said->progress.marks & PROGRESS_HAS_NO_BINARY;
+    if (said->progress.marks & PROGRESS_HAS_BINARY)
         text_fit(entry->prepared, sizeof entry->prepared, "%s",
                  *said->note.release ? said->note.release : name);
 }

@@ -169,7 +169,7 @@ class BadRelease(RollingNetwork):
 
 
 class WithLastRelease(RollingNetwork):
-    """The last two agents are of the last release. They neither hold nor lift."""
+    """The last two agents are of the last release."""
 
     def setUp(self) -> None:
         need_commit(LAST_RELEASE)
@@ -179,27 +179,22 @@ class WithLastRelease(RollingNetwork):
         for agent in self.older:
             agent.words = lambda agent=agent: [str(older), "run", "--config", str(agent.conf)]
 
-    def test_they_get_through_a_bad_release_and_its_fix(self) -> None:
+    def test_their_failures_hold_the_others_until_a_fix(self) -> None:
+        self.play_bad_release(failing=self.older, held=self.agents[2])
+
+    def test_the_failures_of_the_others_hold_them_until_a_fix(self) -> None:
+        self.play_bad_release(failing=self.agents[:2], held=self.older[0])
+
+    def play_bad_release(self, failing, held) -> None:
         self.spoil(self.agents)
         self.start_agents("ask")
         self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
-        self.confirm([*self.older, self.agent])
-        self.wait_for_failures([*self.older, self.agent])
-        self.assertIsNone(self.find_hold(self.agents[1]))
-        self.confirm(self.agents[1:2])
-        self.assertEqual(self.wait_for_hold(self.agents[2])["names"][0]["count"], 2)
-        self.wait_for_failures(self.agents[1:2])
+        self.confirm(failing)
+        self.wait_for_failures(failing)
+        self.confirm([held])
+        self.assertEqual(self.wait_for_hold(held)["names"][0]["count"], 2)
         for agent in self.older:
             self.assertEqual(agent.status()["gossip"]["heard"], self.count)
         self.schedule("--name", "fixed", self.publish(GOOD), *ROLLING, ahead_s=3000)
         self.confirm(self.agents, "fixed")
         self.wait_until_installed(self.agents, "fixed")
-
-    def test_they_pass_a_hold_and_one_typed_request_frees_the_rest(self) -> None:
-        self.spoil(self.agents[:2])
-        self.start_agents("ask")
-        self.fail_on_first_two()
-        self.confirm(self.agents[2:])
-        self.wait_until_installed(self.older)
-        self.type(self.agents[2], self.wait_for_hold(self.agents[2])["steps"][-1]["command"])
-        self.wait_until_installed(self.agents[2:])

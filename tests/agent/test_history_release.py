@@ -1,4 +1,4 @@
-"""Tests the commands next to a running agent of the last release, which refuses unknown keys."""
+"""Tests the commands next to a running agent of the last release."""
 
 from pathlib import Path
 from unittest import mock

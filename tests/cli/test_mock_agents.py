@@ -54,31 +54,6 @@ class MockCase(Case):
         return str(self.write(control.with_suffix(".conf"), f"[agent]\ncontrol = {control}\n"))
 
 
-class Age(MockCase):
-    def test_an_agent_before_0_8_0_is_refused_and_gets_no_request(self) -> None:
-        heard = set()
-
-        def answer(request: Object) -> Object:
-            heard.add(request["command"])
-            return {key: value for key, value in RUNNING.items() if key != "verdict"}
-
-        config = self.start_agent(answer)
-        for words in (
-            "status --json --config",
-            "status --check --config",
-            "pause --reason disk --config",
-            "upgrade status --config",
-            "upgrade prepare --name v2 --file /bin/true --process-home . --config",
-            "upgrade prepare --name v2 --height 900 --config",
-            "check --config",
-            "host pause --reason disk",
-        ):
-            done = self.run_command(f"{words} {config}")
-            self.assertNotEqual(done.status, 0, done)
-            self.assertIn("0.8.0", done.out + done.err, done)
-        self.assertEqual(heard, {"status"})
-
-
 class Start(MockCase):
     def run_during_start(self, waits: list[str], words: str) -> int:
         """Returns the exit status of a command whose agent reports these sentences, and takes

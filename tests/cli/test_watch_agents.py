@@ -265,12 +265,6 @@ class Rows(Case):
             "no upgrade known]",
         )
 
-    def test_agents_before_0_8_0_are_critical_and_to_be_updated(self):
-        old = {key: value for key, value in answer("old").items() if key != "verdict"}
-        for row in self.rows(self.mocks.add(old), self.mocks.add(None)):
-            self.assertEqual((row["level"], row["answers"]), ("critical", False))
-            self.assertIn("0.8.0", row["headline"])
-
     def test_wrong_answers(self):
         odd = {
             "concerns": [7],
