@@ -30,7 +30,6 @@ add_library(stagger_coord STATIC
     owner.c
     placing.c
     preview.c
-    relapse.c
     reopen.c
     request.c
     era.c

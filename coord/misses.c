@@ -53,6 +53,11 @@ static struct misses_tally tally_window(const struct misses *misses)
     return tally;
 }
 
+static bool is_further_run(const struct misses_tally *tally, uint32_t missed)
+{
+    return missed > STRAY_BLOCKS && missed * STRAY_SHARE >= tally->blocks;
+}
+
 static enum misses_answer decide_answer(const struct misses *misses)
 {
     const struct misses_tally *tally = &misses->tally;
@@ -61,8 +66,7 @@ static enum misses_answer decide_answer(const struct misses *misses)
     if (2 * tally->missed <= tally->blocks || 2 * tally->missed <= WINDOW_BLOCKS ||
         tally->span_ms < SPAN_MS)
         return MISSES_FEW;
-    const uint32_t further = tally->missed - tally->longest_run;
-    if (further > STRAY_BLOCKS && further * STRAY_SHARE >= tally->blocks)
+    if (is_further_run(tally, tally->missed - tally->longest_run))
         return MISSES_RECURRING;
     return tally->latest_run == tally->longest_run ? MISSES_IN_A_ROW : MISSES_FEW;
 }
@@ -144,6 +148,22 @@ bool misses_have_ceased(const struct misses *misses)
             return true;
     }
     return false;
+}
+
+int64_t misses_measure_earlier_run_ms(const struct misses *misses)
+{
+    int64_t age_ms = 0;
+    uint32_t missed = 0;
+    bool has_voted = false;
+    for (uint64_t back = 0; back < count_kept_blocks(misses); back++) {
+        const struct misses_entry entry = get_entry(misses, back);
+        has_voted |= entry.vote == MISSES_VOTED;
+        missed += has_voted && entry.vote == MISSES_ABSENT;
+        if (is_further_run(&misses->tally, missed))
+            break;
+        age_ms += entry.gap_ms;
+    }
+    return age_ms;
 }
 
 uint32_t misses_count_above(const struct misses *misses, struct height height)

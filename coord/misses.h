@@ -14,7 +14,7 @@
  *      +---- under a quarter are ------ RECURRING <---------+ in several runs
  *
  *   X1 blocks that were not seen change nothing, and neither does the passing of time.
- *   X2 a single run that has ended is over. relapse.h says what becomes of the next one's alert.
+ *   X2 a single run that has ended is over.
  *   X3 after 20 blocks out of the set, the earlier ones are forgotten.
  *   X4 next to the longest run, two missed blocks or under a tenth of the window are no further run.
  *      Healthy validators miss so many, above all just after their return.
@@ -86,6 +86,10 @@ bool misses_are_sparse(const struct misses *misses);
  * half minute. Three blocks are enough after what was mainly one outage: without the longest run,
  * under a quarter of the window is missed. That does not change the answer. */
 bool misses_have_ceased(const struct misses *misses);
+
+/* Returns how far before the latest block one has to look for a further run (X4), apart from a run
+ * that still lasts. If the known blocks have none, it returns the time that they span. */
+int64_t misses_measure_earlier_run_ms(const struct misses *misses);
 
 /* Returns how many of the blocks above `height` lack the validator's vote, with those of planned
  * work. The chain counts all of them towards jail. */

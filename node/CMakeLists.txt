@@ -552,7 +552,6 @@ add_library(stagger_node STATIC
     status/concern_misses.c
     status/concern_network.c
     status/concern_node.c
-    status/concern_open_alert.c
     status/concern_outage.c
     status/concern_outlook.c
     status/concern_proposal.c

@@ -320,18 +320,15 @@ static bool is_series_repeated(const struct reported_list *list, const struct re
     return false;
 }
 
-/* Writes the sample of an alert, unless an earlier one has its labels. A relapse has a label of its
- * own, so it is a new alert even if no scrape has seen the previous one end. */
+/* Writes the sample of an alert, unless an earlier one has its labels. */
 static void write_alert(struct metrics *metrics, const struct reported_list *list,
                         const struct reported_concern *one)
 {
     const struct metrics_label labels[] = {{"code", problem_get_row(one->code)->code},
                                            {"kind", message_kind_name(one->kind)},
-                                           {"level", message_level_name(one->sent_level)},
-                                           {"relapse", "true"}};
+                                           {"level", message_level_name(one->sent_level)}};
     if (!is_series_repeated(list, one))
-        metrics_write_labeled_sample(metrics, labels,
-                                     sizeof labels / sizeof *labels - !one->is_relapse, 1);
+        metrics_write_labeled_sample(metrics, labels, sizeof labels / sizeof *labels, 1);
 }
 
 static void write_open_alerts(struct metrics *metrics, const struct open_alerts *alerts)
@@ -341,11 +338,6 @@ static void write_open_alerts(struct metrics *metrics, const struct open_alerts 
                          "1 while the agent has an alert open for it, with or without receivers.");
     for (uint32_t i = 0; i < list->count; i++)
         write_alert(metrics, list, &list->entries[i]);
-    metrics_begin_family(metrics, "stagger_problem_recovered", METRIC_GAUGE,
-                         "1 while that alert stays open after a relapse, and the outage is over.");
-    for (uint32_t i = 0; i < list->count; i++)
-        if (open_alerts_is_recovered(alerts, &list->entries[i]))
-            write_alert(metrics, list, &list->entries[i]);
 }
 
 /* Writes the level of the most urgent concern of each kind, the number of warnings, and the

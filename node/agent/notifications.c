@@ -60,19 +60,30 @@ void agent_notifications_poll(struct agent *agent)
     concerns_add_page_for_halt(agent, all);
     concerns_add_nodes_error(agent, all);
     recorder_take_concerns(agent, all);
+    all->proven = concerns_list_proven_kinds(agent, all);
     all->does_node_work = concerns_show_working_node(agent, all);
     open_alerts_update(agent->open_alerts, agent_dir(agent), agent->self.moniker,
                        agent->self.chain_id, all);
     /* Those names outlast a restart, after which a node that is down cannot tell them again. */
     const struct alert_origin *origin = &agent->open_alerts->origin;
-    if (agent->messages)
+    if (agent->messages) {
         message_queue_report_changes(agent->messages, origin->moniker, origin->chain_id, all);
+        concerns_show_standing_outage(agent, all);
+        message_queue_repeat_pages(agent->messages, all);
+    }
     free(all);
+}
+
+/* Returns whether a critical alert is open for the metrics, or by notify.rules for a receiver. */
+static bool is_page_open(const struct agent *agent)
+{
+    return (agent->open_alerts && reported_find_page(&agent->open_alerts->list)) ||
+           (agent->messages && reported_find_page(message_queue_get_reported(agent->messages)));
 }
 
 void agent_notifications_end_pages(struct agent *agent)
 {
-    if (!concerns_find_open_page(agent))
+    if (!is_page_open(agent))
         return;
     agent->log.notified_ms = zclock_mono() - CHECK_MS;
     agent_notifications_poll(agent);

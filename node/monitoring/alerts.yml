@@ -22,10 +22,6 @@ groups:
         annotations:
           summary: "{{ $labels.moniker }} on {{ $labels.chain_id }}: {{ $labels.code }}"
           description: "`stagger status` on {{ $labels.instance }} says why, and what to do."
-          # limits.alertmanager reads this. As a label it would make a new alert at each change.
-          stagger_recovered: >-
-            {{ if printf "stagger_problem_recovered{job=%q,instance=%q,code=%q}" $labels.job $labels.instance $labels.code | query
-            }}the outage is over, and its alert stays open after a relapse{{ end }}
 
       # An agent whose node was down for a turn gets four more minutes, in which its host can reboot.
       - alert: StaggerAgentDown

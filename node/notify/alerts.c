@@ -21,11 +21,10 @@
 #define NAME_MAX_BYTES 120
 #define WHY_MAX 200
 
-/* The query keeps only the labels that are read, so an alert of many instances is one sample. It
- * leaves out the alerts that only stay open after a relapse. */
+/* The query keeps only the labels that are read, so an alert of many instances is one sample. */
 #define FIRING_QUERY                                                                               \
     "count by (alertname, alertstate, chain_id, moniker, agent, code, level) "                     \
-    "(ALERTS{alertstate=\"firing\"} unless on (job, instance, code) stagger_problem_recovered)"
+    "(ALERTS{alertstate=\"firing\"})"
 #define MANAGER_PATH "/api/v2/alerts"
 #define MANAGER_QUERY "active=true&silenced=false&inhibited=false"
 
@@ -56,8 +55,8 @@ static bool matches_alert_filter(const struct alerts *alerts, const char *name)
            (regexec(&alerts->pattern, name, 0, NULL, 0) == 0) != alerts->inverted;
 }
 
-/* Returns the labels of an alert in the service's answer, or NULL if it is not firing, is silenced,
- * or only stays open after a relapse. */
+/* Returns the labels of an alert in the service's answer, or NULL if it is not firing, or is
+ * silenced. */
 static const json_t *get_firing_alert_labels(const struct alerts *alerts, const json_t *alert)
 {
     const json_t *labels = json_object_get(alert, alerts->manager ? "labels" : "metric");
@@ -67,8 +66,7 @@ static const json_t *get_firing_alert_labels(const struct alerts *alerts, const 
     const char *text = json_string_value(state);
     bool fires =
         text && (alerts->manager ? strcmp(text, "suppressed") != 0 : strcmp(text, "firing") == 0);
-    const json_t *notes = json_object_get(alert, "annotations"); /* only Alertmanager has them */
-    return fires && !*in_text(notes, "stagger_recovered") ? labels : NULL;
+    return fires ? labels : NULL;
 }
 
 static bool has_label(const json_t *labels, const char *name, const char *value)

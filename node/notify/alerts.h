@@ -11,10 +11,9 @@
  * `wait`, since an alert might be firing, or `go`.
  *
  * An alert of the shipped rules (monitoring/alerts.yml) does not count for its own node, whose turn
- * might be the cure. One that is a warning, reports a held turn, or only stays open after a relapse
- * counts for none. A node with such an alert of its own waits only for problems of a higher level,
- * so no two nodes can hold each other. The query of Alertmanager's URL, such as
- * ?filter=chain_id="x", is passed on.
+ * might be the cure. One that is a warning, or reports a held turn, counts for none. A node with
+ * such an alert of its own waits only for problems of a higher level, so no two nodes can hold each
+ * other. The query of Alertmanager's URL, such as ?filter=chain_id="x", is passed on.
  *
  * Alerts only delay new turns: a turn in progress continues, and a paused validator returns. */
 #ifndef STAGGER_NODE_NOTIFY_ALERTS_H

@@ -91,7 +91,7 @@ const char *message_get_headline(const struct message *message)
     const char *info = message->level == MESSAGE_INFO ? info_headlines[message->kind] : NULL;
     bool is_of_validator = message->kind == MESSAGE_NODE || message->kind == MESSAGE_AWAY ||
                            message->kind == MESSAGE_SIGNING;
-    if (message->is_bare_end && is_of_validator)
+    if (message->is_bare_end && (is_of_validator || !*message->text))
         return "this alert has ended";
     if (message->over)
         return kinds[message->kind].over;

@@ -53,10 +53,13 @@ struct concern {
     enum message_kind kind;
     char about[PROBLEM_ABOUT_MAX];
     struct concern_sequel sequel;
-    bool is_recovering; /* fixed, but this validator does not sign yet */
-    bool is_earlier;    /* seen by a previous agent, and nothing is known since */
-    bool is_remembered; /* no check has found it now, and nothing shows its end */
-    bool is_outage;     /* the node or the validator does not do its job */
+    bool is_recovering;   /* fixed, but this validator does not sign yet */
+    bool is_earlier;      /* seen by a previous agent, and nothing is known since */
+    bool is_remembered;   /* no check has found it now, and nothing shows its end */
+    bool is_outage;       /* the node or the validator does not do its job */
+    bool is_about_misses; /* it sums up past blocks, so it can outlast an outage */
+    /* It is not sent to a receiver that had an outage's page open so long ago; 0: it is. */
+    int64_t looks_back_ms;
     /* A bit for each kind whose standing alert of an outage stands for this concern too. */
     uint32_t same_outage_as;
     uint32_t repeated_kinds; /* it is not sent to the receivers of these, which get its original */
@@ -74,8 +77,8 @@ struct concerns {
     uint32_t count;
     uint32_t known; /* a bit for each kind whose absence from the list is certain */
     /* These are set only in the list for the receivers of alerts. */
-    bool does_node_work;  /* that is seen, and not only the absence of a problem */
-    bool is_relapse_open; /* the alert about an outage has to stay open (coord/relapse.h) */
+    uint32_t proven;     /* a bit for each kind of outage whose end the present evidence shows */
+    bool does_node_work; /* that is seen, and not only the absence of a problem */
 };
 
 /* Returns whether no concern is a warning or worse, so that `status --check` says OK. */

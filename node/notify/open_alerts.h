@@ -4,12 +4,10 @@
  *     concerns --> reported.h --+--> queue.h         the receivers of [notify]
  *                               +--> open_alerts.h   DIR/open-alerts --> /metrics
  *
- * This list also says for all receivers whether an outage is a relapse (coord/relapse.h). The file
- * keeps that, and each alert under the same labels, while the agent restarts. */
+ * The file keeps each alert under the same labels while the agent restarts. */
 #ifndef STAGGER_NODE_NOTIFY_OPEN_ALERTS_H
 #define STAGGER_NODE_NOTIFY_OPEN_ALERTS_H
 
-#include "coord/relapse.h"
 #include "node/notify/reported.h"
 
 #define OPEN_ALERTS_AGENT_DIGITS 12
@@ -24,8 +22,6 @@ struct alert_origin {
 struct open_alerts {
     struct alert_origin origin;
     struct reported_list list;
-    struct relapse relapse;
-    int64_t updated_ms; /* zclock_mono() */
     bool is_unsaved;
 };
 
@@ -33,15 +29,8 @@ struct open_alerts {
 void open_alerts_load(struct open_alerts *alerts, const char *dir);
 
 /* Opens and closes alerts by the agent's current problems, and saves any change. An empty `moniker`
- * or `chain_id` is not known yet, so the stored one stays. Sets all->is_relapse_open. */
+ * or `chain_id` is not known yet, so the stored one stays. */
 void open_alerts_update(struct open_alerts *alerts, const char *dir, const char *moniker,
-                        const char *chain_id, struct concerns *all);
-
-/* Returns the first alert that has to stay open after a relapse, or NULL. */
-const struct reported_concern *open_alerts_find_kept(const struct open_alerts *alerts);
-
-/* Returns whether this alert of the list is open only for that reason: no outage lasts now. */
-bool open_alerts_is_recovered(const struct open_alerts *alerts,
-                              const struct reported_concern *alert);
+                        const char *chain_id, const struct concerns *all);
 
 #endif

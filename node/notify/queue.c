@@ -46,6 +46,7 @@ struct message_queue {
     struct heartbeat *heartbeat; /* NULL: there is none */
     /* Since when a critical concern is meant only for misconfigured receivers; 0: none is. */
     int64_t stranded_ms;
+    int64_t created_ms;
     bool broken;  /* the file cannot be written, which is logged once */
     bool closing; /* nothing more is sent */
 };
@@ -247,6 +248,15 @@ static void mark_receiver_working(struct message_queue *queue, enum receiver_typ
     *channel = (struct channel){.sent = NULL};
 }
 
+/* Notes when a receiver has got or refused a message about an open problem (N9). */
+static void note_delivery(struct reported_list *told, const struct message *message,
+                          enum receiver_type type)
+{
+    for (uint32_t i = 0; i < told->count; i++)
+        if (strcmp(told->entries[i].id, message->began) == 0)
+            told->entries[i].sent_ms[type] = zclock_mono();
+}
+
 /* Clears the marks on the messages that this receiver has refused, so that they are tried again
  * later. With `drop` it gives them up for this receiver instead, and logs each: it has just
  * accepted a different one, so the URL and key are right. */
@@ -260,6 +270,7 @@ static void retry_or_drop_refused(struct message_queue *queue, enum receiver_typ
             continue;
         queued->due &= ~(1u << type);
         mark_unsent(&queue->file, &queued->message, 1u << type);
+        note_delivery(&queue->file.told, &queued->message, type);
         log_line(
             queue, LEVEL_UNUSUAL,
             "notify.%s: %s accepts other messages but refuses this one, which is dropped: %.200s",
@@ -278,8 +289,10 @@ static void on_delivery_done(void *owner, enum receiver_type type,
     struct queued_message *queued = queue->channels[type].sent;
     int64_t unused = INT64_MAX;
     queued->begun &= ~(1u << type);
-    if (taken)
+    if (taken) {
         queued->due &= ~(1u << type);
+        note_delivery(&file->told, &queued->message, type);
+    }
     queued->has_arrived |= taken;
     queue->channels[type].sent = NULL;
     if (answer->outcome == SENDER_REFUSED) {
@@ -354,6 +367,13 @@ static uint32_t find_sleeping_receivers(const struct message_queue *queue,
     return sleeping;
 }
 
+static bool waits_for_morning(const struct message_queue *queue, enum message_kind kind,
+                              enum message_level level)
+{
+    const struct message alert = {.kind = kind, .level = level};
+    return receivers_get_quiet_delay_ms(&queue->receivers, &alert, zclock_time()) > 0;
+}
+
 /* Returns who can get an alert about a concern. A receiver's failure is not for those that fail
  * (N7), and an alert that waits for the end of quiet hours stands for no urgent one (N3). */
 static struct audience select_audience(const struct message_queue *queue,
@@ -362,7 +382,9 @@ static struct audience select_audience(const struct message_queue *queue,
     const struct reported_list *told = &queue->file.told;
     const struct message alert = {.kind = concern->kind, .level = concern->level};
     struct audience audience = {.due = receivers_select_for_message(&queue->receivers, &alert)};
-    bool is_urgent = receivers_get_quiet_delay_ms(&queue->receivers, &alert, zclock_time()) == 0;
+    bool is_urgent = !waits_for_morning(queue, concern->kind, concern->level);
+    if (!is_urgent || !waits_for_morning(queue, MESSAGE_NODE, MESSAGE_CRITICAL))
+        audience.due &= ~reported_list_covered_receivers(told, concern);
     memcpy(audience.routes, queue->receivers.routes, sizeof audience.routes);
     for (uint32_t i = 0; is_urgent && i < told->count; i++)
         audience.sleeping[i] = find_sleeping_receivers(queue, &told->entries[i]);
@@ -433,6 +455,44 @@ void message_queue_report_changes(struct message_queue *queue, const char *monik
         send_due_messages(queue);
     } else
         sender_close_if_idle(queue->sender); /* even between retries, as TLS keeps 3 MB */
+}
+
+/* Returns the receivers for which the repeat of a page is due (N9). */
+static uint32_t select_receivers_of_repeat(const struct message_queue *queue,
+                                           const struct reported_concern *reported)
+{
+    const struct message page = {.kind = reported->kind, .level = MESSAGE_CRITICAL};
+    if (waits_for_morning(queue, page.kind, page.level))
+        return 0;
+    uint32_t due = receivers_select_for_message(&queue->receivers, &page) & ~KEEPING_INCIDENTS;
+    for (uint32_t i = 0; i < queue->file.count; i++)
+        if (strcmp(queue->file.queue[i]->message.began, reported->id) == 0)
+            due &= ~queue->file.queue[i]->due;
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++) {
+        const int64_t sent_ms = reported->sent_ms[type];
+        if (zclock_mono() - (sent_ms != 0 ? sent_ms : queue->created_ms) < MESSAGE_REPEAT_MS)
+            due &= ~(1u << type);
+    }
+    return due;
+}
+
+void message_queue_repeat_pages(struct message_queue *queue, const struct concerns *all)
+{
+    struct queue_file *file = &queue->file;
+    for (uint32_t i = 0; i < file->told.count; i++) {
+        struct reported_concern *reported = &file->told.entries[i];
+        uint32_t due = 0;
+        const struct concern *concern = reported_find_repeat(&file->told, reported, all, &due);
+        due &= concern ? select_receivers_of_repeat(queue, reported) : 0;
+        if (due == 0 || file->count == MESSAGE_QUEUE_MAX) /* a repeat displaces no news */
+            continue;
+        struct message page = {.kind = reported->kind, .level = MESSAGE_CRITICAL};
+        text_fit(page.text, sizeof page.text, "%s", problem_describe(concern->problem).text);
+        enqueue_message(queue, &page, reported, &concern->problem, due);
+        file->queue[file->count - 1]->has_arrived = true; /* so its alert is not unheard */
+        save_queue(queue);
+        send_due_messages(queue);
+    }
 }
 
 void message_queue_report_event(struct message_queue *queue, const char *moniker,
@@ -525,6 +585,7 @@ struct message_queue *message_queue_create(const struct message_queue_config *co
     struct fault fault;
     assert(queue);
     queue->config = *config;
+    queue->created_ms = zclock_mono();
     queue->dir = settings_text(config->settings, SETTING_AGENT_DIR);
     uint32_t count = receivers_read(&queue->receivers, config->settings);
     if (*queue->receivers.trouble)

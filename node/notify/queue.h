@@ -20,19 +20,23 @@
  *   N3 A concern that becomes more urgent is reported again, as the same case. One that becomes
  *      less urgent is not. A further symptom of an outage goes only to the receivers that have no
  *      alert about that outage, and each receiver gets an end only for what it was sent. An alert
- *      that waits for the end of quiet hours stands for no urgent one.
+ *      that waits for the end of quiet hours stands for no urgent one, and one about missed blocks
+ *      for no outage. The blocks and exits of an outage that has paged open no further alert.
  *   N4 Every incident that is opened at PagerDuty is resolved, whatever the rules are by then. That
  *      of a single event, which has no end, is resolved at once.
  *   N5 Nothing here blocks, and nothing here decides anything for the agent.
- *   N6 A critical alert whose problem is known to be over ends as soon as status can say OK, and
- *      status warns until then. The alert of a relapse stays open for longer (coord/relapse.h),
- *      unless it is about the approach of jail, which has to page each time.
+ *   N6 An outage's alert ends with the evidence that ends the outage, whatever else is listed. Any
+ *      other page whose problem is known to be over ends as soon as status can say OK. A page whose
+ *      problem is only no longer listed ends once the node has worked for ten minutes.
  *   N7 A receiver's failure is not reported through a receiver that fails.
  *   N8 An all-clear ends the whole outage (`last-word-true`). Until then, the end of a problem of
- *      the node or the validator waits, and any other end says nothing about the validator. So no
- *      alert is left that could stand for a relapse. No end is an all-clear while the alert of a
- *      relapse stays open. One that is still queued when a new outage pages is sent after that
- *      has ended.
+ *      the node or the validator waits, and any other end, or one by N6, says nothing about the
+ *      validator. An all-clear that is still queued when a new outage pages is sent after that has
+ *      ended.
+ *   N9 While an outage is critical, a receiver gets its page again with the present advice,
+ *      MESSAGE_REPEAT_MS after it has last got it or the agent has started. No repeat is queued
+ *      behind a waiting page, or in quiet hours. PagerDuty gets none: it escalates by itself, and
+ *      would reopen an incident that someone has resolved.
  */
 #ifndef STAGGER_NODE_NOTIFY_QUEUE_H
 #define STAGGER_NODE_NOTIFY_QUEUE_H
@@ -44,6 +48,7 @@
 
 #define MESSAGE_QUEUE_MAX 64
 #define MESSAGE_SETTLE_MS 5000
+#define MESSAGE_REPEAT_MS 1800000
 #define MESSAGE_UNHEARD_MS 300000
 #define MESSAGE_RETRY_MS 5000
 #define MESSAGE_URGENT_RETRY_MS 10000
@@ -75,6 +80,10 @@ void message_queue_destroy(struct message_queue **queue);
  * for each that has begun or ended. `moniker` and `chain_id` name the sender. */
 void message_queue_report_changes(struct message_queue *queue, const char *moniker,
                                   const char *chain_id, const struct concerns *all);
+
+/* Repeats the pages that are due (N9), by the concerns as status shows them. Call it right after
+ * message_queue_report_changes(). */
+void message_queue_repeat_pages(struct message_queue *queue, const struct concerns *all);
 
 /* Returns the problems whose alerts are open, whether those have arrived or are still queued. */
 const struct reported_list *message_queue_get_reported(const struct message_queue *queue);

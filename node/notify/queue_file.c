@@ -69,8 +69,6 @@ static void load_reported_concern(struct reported_list *list, const json_t *obje
     struct reported_concern *reported = &list->entries[list->count++];
     reported->kind = kind;
     reported->once = in_bool(object, "once");
-    reported->is_outage = in_bool(object, "outage");
-    reported->is_relapse = in_bool(object, "relapse");
     const json_t *sent_to = json_object_get(object, "to"); /* earlier releases lack it */
     reported->sent_to = sent_to ? parse_receiver_list(sent_to) : UINT32_MAX;
     const char *level = in_text(object, "level"); /* earlier releases have not stored it */
@@ -83,6 +81,10 @@ static void load_reported_concern(struct reported_list *list, const json_t *obje
     copy_string_member(object, "subject", reported->subject, sizeof reported->subject);
     if (reported->code == PROBLEM_NONE)
         reported->code = problem_find_by_case(kind, reported->about, reported->subject);
+    const json_t *is_outage = json_object_get(object, "outage"); /* earlier releases lack it */
+    reported->is_outage = is_outage ? json_is_true(is_outage)
+                                    : reported->level == MESSAGE_CRITICAL &&
+                                          problem_get_row(reported->code)->is_outage;
 }
 
 void queue_file_load_reported(struct reported_list *list, const json_t *array)
@@ -214,13 +216,12 @@ json_t *queue_file_describe_reported(const struct reported_list *list)
         const struct reported_concern *one = &list->entries[i];
         json_array_append_new(
             reported,
-            json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i, s:s, s:b}", "kind",
+            json_pack("{s:s, s:s, s:s, s:b, s:b, s:s, s:o, s:s, s:s, s:i, s:s}", "kind",
                       message_kind_name(one->kind), "id", one->id, "about", one->about, "once",
                       one->once, "outage", one->is_outage, "level", message_level_name(one->level),
                       "to", make_receiver_list(one->sent_to), "code",
                       problem_get_row(one->code)->code, "subject", one->subject, "stage",
-                      (int)one->stage, "sent_level", message_level_name(one->sent_level), "relapse",
-                      one->is_relapse));
+                      (int)one->stage, "sent_level", message_level_name(one->sent_level)));
     }
     return reported;
 }

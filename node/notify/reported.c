@@ -5,19 +5,33 @@
 
 #include "node/notify/queue.h"
 
-#define RETIRE_MS 120000 /* for which an outage's alert stands for the warnings that outlast it */
+#define RETIRE_MS 120000 /* for which an outage's alert stands without a symptom or evidence */
 #define LAPSE_MS 600000
+
+static bool is_page(const struct reported_concern *reported)
+{
+    return !reported->once &&
+           (reported->level == MESSAGE_CRITICAL || reported->sent_level == MESSAGE_CRITICAL);
+}
+
+static bool is_same_case(const struct reported_concern *reported, const struct concern *concern)
+{
+    return reported->kind == concern->kind && strcmp(reported->about, concern->about) == 0;
+}
 
 /* --- beginnings --- */
 
-/* Returns the entry for the same problem as `concern` among those already reported, or NULL. */
+/* Returns the entry for the same problem as `concern` among those already reported, or NULL. An
+ * outage joins no page that was sent for something else, since a pager would not ring for that. */
 static struct reported_concern *find_reported(struct reported_list *list,
                                               const struct concern *concern)
 {
-    for (uint32_t i = 0; i < list->count; i++)
-        if (list->entries[i].kind == concern->kind &&
-            strcmp(list->entries[i].about, concern->about) == 0)
-            return &list->entries[i];
+    const bool needs_own_page = concern->is_outage && !concern->is_about_misses;
+    for (struct reported_concern *one = list->entries; one < list->entries + list->count; one++) {
+        const bool is_other_page = is_page(one) && !one->is_outage;
+        if (is_same_case(one, concern) && !(needs_own_page && is_other_page))
+            return one;
+    }
     return NULL;
 }
 
@@ -97,7 +111,7 @@ static const struct concern *find_concern(const struct concerns *all,
                                           const struct reported_concern *reported)
 {
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == reported->kind && strcmp(all->list[i].about, reported->about) == 0)
+        if (is_same_case(reported, &all->list[i]))
             return &all->list[i];
     return NULL;
 }
@@ -111,7 +125,8 @@ static bool does_outage_continue(const struct concerns *all,
     const struct concern *first = find_concern(all, reported);
     for (uint32_t i = 0; reported->is_outage && i < all->count; i++) {
         const struct concern *concern = &all->list[i];
-        bool is_serious = concern->level >= level || concern->is_recovering;
+        bool is_serious =
+            (concern->level >= level && !concern->is_about_misses) || concern->is_recovering;
         bool is_symptom =
             reported->kind != MESSAGE_HALTED && (concern->same_outage_as >> reported->kind & 1);
         if ((concern == first && concern->is_outage) || (is_serious && is_symptom))
@@ -129,30 +144,6 @@ int64_t reported_track_duration_ms(int64_t *since_ms, bool is_so)
     return is_so ? zclock_mono() - *since_ms : -1;
 }
 
-int64_t reported_measure_quiet_ms(const struct reported_concern *reported)
-{
-    int64_t since_ms = reported->calm_ms != 0 ? reported->calm_ms : reported->unshown_ms;
-    return since_ms != 0 ? zclock_mono() - since_ms : 0;
-}
-
-static bool is_page(const struct reported_concern *reported)
-{
-    return !reported->once &&
-           (reported->level == MESSAGE_CRITICAL || reported->sent_level == MESSAGE_CRITICAL);
-}
-
-bool reported_stays_after_relapse(const struct reported_concern *reported)
-{
-    const struct problem_row *jail = problem_get_row(PROBLEM_NEAR_JAIL);
-    bool is_near_jail = reported->kind == jail->kind && strcmp(reported->about, jail->about) == 0;
-    return reported->is_outage && reported->kind != MESSAGE_HALTED && !is_near_jail;
-}
-
-static bool is_kept_open(const struct reported_concern *reported, const struct concerns *all)
-{
-    return all->is_relapse_open && reported_stays_after_relapse(reported);
-}
-
 /* Returns whether the end of this problem reads as an all-clear, whatever its text. */
 static bool ends_with_outage(const struct reported_concern *reported)
 {
@@ -161,14 +152,32 @@ static bool ends_with_outage(const struct reported_concern *reported)
             reported->kind == MESSAGE_SIGNING || reported->kind == MESSAGE_FAILED);
 }
 
-/* Lets an alert stand for no further outage once its own has long been over. It can stay open for
- * days after that, as a lesser concern. Returns whether it has changed. */
+/* Returns whether evidence has ended the outage of this alert, whatever else is listed. */
+static bool is_end_proven(const struct reported_concern *reported, const struct concerns *all)
+{
+    return reported->is_outage && (all->proven >> reported->kind & 1) &&
+           !does_outage_continue(all, reported, MESSAGE_CRITICAL);
+}
+
+/* Returns whether an outage's alert has to stay open after that outage: its missed blocks are still
+ * critical, or no signature can end it, as outside the set. */
+static bool has_outlasted_outage(struct reported_concern *reported, const struct concerns *all)
+{
+    const struct concern *rest = find_concern(all, reported);
+    if (is_end_proven(reported, all))
+        return rest && rest->level == MESSAGE_CRITICAL && rest->problem.code == reported->code;
+    const bool is_calm = reported->is_outage && !does_outage_continue(all, reported, MESSAGE_ERROR);
+    const bool lacks_only_signature =
+        reported->kind == MESSAGE_SIGNING && (all->proven >> MESSAGE_NODE & 1);
+    return reported_track_duration_ms(&reported->calm_ms, is_calm) >=
+           (lacks_only_signature ? MESSAGE_SETTLE_MS : RETIRE_MS);
+}
+
+/* Lets such an alert stand for no further outage. Returns whether it has changed. */
 static bool retire_outage_if_due(struct reported_concern *reported, const struct concerns *all)
 {
     const struct concern *rest = find_concern(all, reported);
-    bool is_calm = reported->is_outage && !does_outage_continue(all, reported, MESSAGE_ERROR);
-    if (reported_track_duration_ms(&reported->calm_ms, is_calm) < RETIRE_MS ||
-        is_kept_open(reported, all))
+    if (!has_outlasted_outage(reported, all))
         return false;
     reported->is_outage = false;
     reported->level = rest ? rest->level : MESSAGE_INFO;
@@ -184,11 +193,20 @@ static int64_t choose_wait_ms(const struct reported_concern *reported, const str
                                                           : MESSAGE_SETTLE_MS;
 }
 
-/* Returns whether a page about the validator has waited in vain for evidence of its end, while the
- * node works. No signature comes from a validator that others have outranked, for example. */
+/* Returns whether a page's problem is listed. A warning that is left of an outage is not that. */
+static bool is_problem_listed(const struct reported_concern *reported, const struct concerns *all)
+{
+    const struct concern *concern = find_concern(all, reported);
+    if (concern && (concern->level >= MESSAGE_ERROR || !ends_with_outage(reported)))
+        return true;
+    return does_outage_continue(all, reported, MESSAGE_ERROR);
+}
+
+/* Returns whether a page has waited in vain for evidence of its end, while the node works. No
+ * signature comes from a validator that others have outranked, for example. */
 static bool has_lapsed(const struct reported_concern *reported)
 {
-    return is_page(reported) && ends_with_outage(reported) && reported->unshown_ms != 0 &&
+    return is_page(reported) && reported->unshown_ms != 0 &&
            zclock_mono() - reported->unshown_ms >= LAPSE_MS;
 }
 
@@ -197,46 +215,50 @@ static bool has_lapsed(const struct reported_concern *reported)
 static bool track_end(struct reported_concern *reported, const struct concerns *all)
 {
     const struct concern *concern = find_concern(all, reported);
-    bool has_changed = retire_outage_if_due(reported, all), is_kept = is_kept_open(reported, all);
+    bool has_changed = retire_outage_if_due(reported, all);
     bool is_gone = !concern && (all->known >> reported->kind & 1) &&
                    !does_outage_continue(all, reported, MESSAGE_WARNING);
     if (concern)
         reported->relapse_ms = concern->relapse_ms;
     (void)reported_track_duration_ms(&reported->unshown_ms,
-                                     all->does_node_work && concerns_are_calm(all) && !is_kept);
+                                     all->does_node_work && !is_problem_listed(reported, all));
     int64_t gone_ms = reported_track_duration_ms(&reported->gone_ms, is_gone);
-    reported->is_over =
-        !is_kept && (gone_ms >= choose_wait_ms(reported, all) || has_lapsed(reported));
+    reported->is_over = is_end_proven(reported, all) || has_lapsed(reported) ||
+                        gone_ms >= choose_wait_ms(reported, all);
     return has_changed;
 }
 
-/* A penalty is no symptom of an outage, but a case of its own. It is a page all the same. */
+/* A penalty and missed blocks are no symptoms of one outage. They are pages all the same. */
 static bool is_absence_paged(enum message_kind kind, enum message_level level, bool is_outage)
 {
-    return is_outage || (kind == MESSAGE_AWAY && level == MESSAGE_CRITICAL);
+    return is_outage ||
+           (level == MESSAGE_CRITICAL && (kind == MESSAGE_AWAY || kind == MESSAGE_SIGNING));
 }
 
-/* Returns whether no concern says that the validator is out of work, and each alert about an outage
- * is over or only kept open. Track all problems first. */
+/* Returns whether no concern says that the validator is out of work, and each page about that is
+ * over. Missed blocks count only if they have paged. Track all problems first. */
 static bool is_outage_over(const struct reported_list *list, const struct concerns *all)
 {
-    for (const struct concern *one = all->list; one < all->list + all->count; one++)
-        if (one->is_recovering || is_absence_paged(one->kind, one->level, one->is_outage))
+    for (const struct concern *one = all->list; one < all->list + all->count; one++) {
+        const enum message_level level = one->is_about_misses ? MESSAGE_INFO : one->level;
+        if (one->is_recovering || is_absence_paged(one->kind, level, one->is_outage))
             return false;
+    }
     for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
          one++)
-        if (one->is_outage && !one->is_over && !is_kept_open(one, all))
+        if (is_absence_paged(one->kind, one->level, one->is_outage) && !one->is_over)
             return false;
     return true;
 }
 
-/* Returns whether an alert about an outage stays open, so that an all-clear would not be final. */
-static bool has_kept_alert(const struct reported_list *list, const struct concerns *all)
+/* Notes the present time for each receiver at which the page about an outage is open. */
+static void note_paged_receivers(struct reported_list *list)
 {
-    for (uint32_t i = 0; i < list->count; i++)
-        if (is_kept_open(&list->entries[i], all))
-            return true;
-    return false;
+    for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
+         one++)
+        for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+            if (one->is_outage && one->kind != MESSAGE_HALTED && (one->sent_to >> type & 1))
+                list->paged_ms[type] = zclock_mono();
 }
 
 /* Notes that the end of a problem has to wait, so that its return counts as news. That of an outage
@@ -253,19 +275,22 @@ bool reported_close_ended(struct reported_list *list, const struct concerns *all
                           reported_end_handler *on_end, void *owner)
 {
     bool changed = false;
+    note_paged_receivers(list);
     for (uint32_t i = 0; i < list->count; i++)
         changed |= track_end(&list->entries[i], all);
-    bool can_end = is_outage_over(list, all), is_well = can_end && !has_kept_alert(list, all);
+    const bool is_well = is_outage_over(list, all);
     for (uint32_t i = 0; i < list->count; i++) {
         struct reported_concern *reported = &list->entries[i];
         if (!reported->is_over)
             continue;
-        if (!can_end && ends_with_outage(reported)) {
+        const bool is_proven = is_end_proven(reported, all);
+        const bool can_wait = !is_proven && !has_lapsed(reported);
+        if (!is_well && can_wait && ends_with_outage(reported)) {
             changed |= withhold_end(reported);
             continue;
         }
         if (on_end && !reported->once)
-            on_end(owner, reported, is_well && reported->gone_ms != 0);
+            on_end(owner, reported, is_well && (is_proven || reported->gone_ms != 0));
         memmove(reported, reported + 1, (--list->count - i) * sizeof *reported);
         i--;
         changed = true;
@@ -283,23 +308,6 @@ const struct reported_concern *reported_find_page(const struct reported_list *li
     return NULL;
 }
 
-bool reported_has_paged_outage(const struct reported_list *list)
-{
-    for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
-         one++)
-        if (one->kind != MESSAGE_HALTED && is_absence_paged(one->kind, one->level, one->is_outage))
-            return true;
-    return false;
-}
-
-bool reported_shows_outage(const struct concerns *all)
-{
-    for (const struct concern *one = all->list; one < all->list + all->count; one++)
-        if (one->kind != MESSAGE_HALTED && is_absence_paged(one->kind, one->level, one->is_outage))
-            return true;
-    return false;
-}
-
 uint32_t reported_list_paged_receivers(const struct reported_list *list)
 {
     uint32_t paged = 0;
@@ -308,4 +316,53 @@ uint32_t reported_list_paged_receivers(const struct reported_list *list)
         if (is_absence_paged(one->kind, one->level, one->is_outage))
             paged |= one->sent_to;
     return paged;
+}
+
+uint32_t reported_list_covered_receivers(const struct reported_list *list,
+                                         const struct concern *concern)
+{
+    uint32_t covered = 0;
+    for (enum receiver_type type = 0; type < RECEIVER_TYPE_COUNT; type++)
+        if (list->paged_ms[type] != 0 &&
+            zclock_mono() - list->paged_ms[type] < concern->looks_back_ms)
+            covered |= 1u << type;
+    return covered;
+}
+
+/* --- repeats --- */
+
+/* Returns the concern of a page's own case, if that is a critical outage, or else NULL. A page about
+ * missed blocks leaves an outage to the page that this has got. */
+static const struct concern *find_own_outage(const struct reported_concern *reported,
+                                             const struct concerns *all)
+{
+    const struct concern *concern = find_concern(all, reported);
+    if (!concern || concern->level != MESSAGE_CRITICAL || !is_page(reported))
+        return NULL;
+    return reported->is_outage || concern->is_about_misses ? concern : NULL;
+}
+
+/* Returns the first critical concern that says why the node does not work, or NULL. */
+static const struct concern *find_present_symptom(const struct concerns *all)
+{
+    for (const struct concern *one = all->list; one < all->list + all->count; one++)
+        if (one->level == MESSAGE_CRITICAL &&
+            (one->is_outage || concern_get_case(one)->explains_silence))
+            return one;
+    return NULL;
+}
+
+const struct concern *reported_find_repeat(const struct reported_list *list,
+                                           const struct reported_concern *reported,
+                                           const struct concerns *all, uint32_t *receivers)
+{
+    const struct concern *own = find_own_outage(reported, all);
+    *receivers = reported->sent_to;
+    if (own || !reported->is_outage)
+        return own;
+    for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
+         one++)
+        if (one->is_outage && (one < reported || find_own_outage(one, all)))
+            *receivers &= ~one->sent_to;
+    return find_present_symptom(all);
 }

@@ -1,9 +1,10 @@
-/* Decides when the alert about a problem opens, and when it ends (N3, N6 and N8 in queue.h). The
+/* Decides when the alert about a problem opens, and when it ends (N3, N6, N8 and N9 in queue.h). The
  * receivers' queue and the metrics (open_alerts.h) each keep a list by these rules.
  *
- *     has lasted --> open --> gone for long enough --> is_over --+--> its end is sent
- *                     ^                                          |
- *                     +----- a new alert, if it returns <--------+--- withheld: the outage continues */
+ *     has lasted --> open --+--> evidence ends its outage ------------> its end is sent
+ *                     ^     +--> a page lapses --------------------------^    ^
+ *                     |     +--> gone for long enough --+---------------------+
+ *                     +--- a new alert, if it returns <-+ withheld: an outage continues */
 #ifndef STAGGER_NODE_NOTIFY_REPORTED_H
 #define STAGGER_NODE_NOTIFY_REPORTED_H
 
@@ -16,14 +17,14 @@ struct reported_concern {
     enum message_kind kind;
     enum message_level level; /* the highest that was reported, and that still stands */
     bool once, is_outage;
-    bool is_relapse;    /* it was opened for one; only the list of the metrics notes that */
-    bool is_over;       /* it has been gone for long enough; not stored */
+    bool is_over;       /* evidence has ended it, or it has long been gone; not stored */
     uint32_t sent_to;   /* a bit for each receiver that has got its alert, or will get it */
     int64_t relapse_ms; /* that of its concern; not stored */
     int64_t calm_ms;    /* since when nothing is left of its outage, or 0; not stored */
-    int64_t unshown_ms; /* since when no problem is shown, and the node works, or 0; not stored */
+    int64_t unshown_ms; /* since when it is not listed, and the node works, or 0; not stored */
     int64_t worse_ms;   /* since when its level is higher; 0: it is not; not stored */
     int64_t gone_ms;    /* since when it is absent; 0: it is present; not stored */
+    int64_t sent_ms[RECEIVER_TYPE_COUNT]; /* when each has last got it, or 0; not stored */
     char id[MESSAGE_ID_MAX];
     char about[PROBLEM_ABOUT_MAX];
     /* These are of the problem that was sent last. */
@@ -36,6 +37,8 @@ struct reported_concern {
 struct reported_list {
     struct reported_concern entries[REPORTED_MAX];
     uint32_t count;
+    /* When each receiver has last had an outage's page open, or 0; not stored. */
+    int64_t paged_ms[RECEIVER_TYPE_COUNT];
 };
 
 /* Who can get the alert about one concern. Each number has a bit for each receiver. */
@@ -65,23 +68,21 @@ typedef void reported_end_handler(void *owner, struct reported_concern *reported
 bool reported_close_ended(struct reported_list *list, const struct concerns *all,
                           reported_end_handler *on_end, void *owner);
 
-/* Returns a bit for each receiver at which an alert about an outage is open. */
+/* Returns a bit for each receiver at which a page says that the validator is out of work. */
 uint32_t reported_list_paged_receivers(const struct reported_list *list);
 
 /* Returns the first alert that has been critical, or NULL. */
 const struct reported_concern *reported_find_page(const struct reported_list *list);
 
-/* Returns whether an alert is open about an outage of this node or validator, or about a penalty.
- * A chain that has stopped is neither. */
-bool reported_has_paged_outage(const struct reported_list *list);
-/* Returns whether a concern is such an outage or penalty. */
-bool reported_shows_outage(const struct concerns *all);
+/* Returns the receivers that an outage's page has already told what a concern looks back on. */
+uint32_t reported_list_covered_receivers(const struct reported_list *list,
+                                         const struct concern *concern);
 
-/* Returns whether this alert is one of those that stay open after a relapse. */
-bool reported_stays_after_relapse(const struct reported_concern *reported);
-
-/* Returns for how long this agent has seen nothing of the alert's problem, or 0. */
-int64_t reported_measure_quiet_ms(const struct reported_concern *reported);
+/* Returns the critical concern with which an entry's page can be repeated (N9), or NULL if no
+ * outage of it is critical. Sets *receivers to those for which no other page says the same. */
+const struct concern *reported_find_repeat(const struct reported_list *list,
+                                           const struct reported_concern *reported,
+                                           const struct concerns *all, uint32_t *receivers);
 
 /* Keeps in *since_ms since when `is_so` has held without a break, and returns for how long, or -1
  * if it does not hold. */

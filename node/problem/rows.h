@@ -121,7 +121,6 @@ ROW(DISK_FILLING, "disk-filling", CARE("disk"), "a disk is filling up", .topic =
 ROW(DISK_FULL, "disk-full", CARE("disk"), "a disk is full", .topic = PROBLEM_OF_DISK, SEE("The disk is full"))
 ROW(WEB_UNSERVED, "web-unserved", CARE("web"), "the page cannot be served")
 ROW(RECEIVER_FAILS, "receiver-fails", CARE("notify"), "a receiver gets no alerts", .topic = PROBLEM_OF_ALERTS)
-ROW(ALERT_OPEN, "alert-open", CARE("alert"), "an alert is still open", NEVER_SENT, .topic = PROBLEM_OF_ALERTS)
 ROW(HOST_REBOOT_TROUBLE, "host-reboot-trouble", CARE("host"), "the host is not rebooted")
 ROW(FILES_CHANGED, "files-changed", CARE("changed"), "node has not loaded its latest files", OF_NODE, NEVER_SENT, .is_aside = true)
 

@@ -40,8 +40,8 @@ struct concerns *concerns_create(void)
 {
     struct concerns *all = malloc(sizeof *all); /* most of it is never touched */
     assert(all);
-    all->count = all->known = 0;
-    all->does_node_work = all->is_relapse_open = false;
+    all->count = all->known = all->proven = 0;
+    all->does_node_work = false;
     return all;
 }
 
@@ -79,7 +79,6 @@ struct concerns *concerns_collect(const struct agent *agent)
     struct concerns *all = concerns_collect_for_alerts(agent);
     concerns_show_standing_outage(agent, all);
     sort_by_urgency(all);
-    concerns_show_open_page(agent, all);
     return all;
 }
 

@@ -28,8 +28,7 @@
  *   C8 a validator that misses most blocks or comes close to jail is notified, whatever else is in
  *      the list (concern_misses.h). So is one that has used half of its time to jail
  *      (coord/jail_clock.h).
- *   C9 while a critical alert is open, a concern is a warning or worse. So after an OK no alert is
- *      left that could stand for the next outage. */
+ *   C9 each outage pages, whichever alert is open about an earlier one or about missed blocks. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_H
 #define STAGGER_NODE_STATUS_CONCERN_H
 
@@ -51,11 +50,8 @@ struct concerns *concerns_create(void);
 /* Returns all present concerns, worst first; at equal urgency the validator's come before the
  * upgrade's, and those before the network's. The caller frees the list. */
 struct concerns *concerns_collect(const struct agent *agent);
-/* Does the same without the warning about an open alert, which must not keep that alert open. */
+/* Does the same without concerns_show_standing_outage(), which must open no alert. */
 struct concerns *concerns_collect_for_alerts(const struct agent *agent);
-
-/* Returns a critical alert that is open for the metrics or for a receiver, or NULL. */
-const struct reported_concern *concerns_find_open_page(const struct agent *agent);
 
 /* Loads the memory of when each concern began and how it ended, which survives restarts
  * (concern_memory.c). A file that cannot be read counts as empty. */
@@ -144,9 +140,8 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all);
 /* Keeps the shown list critical until evidence ends an outage that has been critical (C6). It changes
  * no alert, and the list has to be sorted again. */
 void concerns_show_standing_outage(const struct agent *agent, struct concerns *all);
-/* Adds to the sorted list that an alert stays open after a relapse, or that a critical one is open
- * although no problem is listed. */
-void concerns_show_open_page(const struct agent *agent, struct concerns *all);
+/* Returns a bit for each kind of outage whose end the vitals and the complete list show. */
+uint32_t concerns_list_proven_kinds(const struct agent *agent, const struct concerns *all);
 /* Returns whether the complete list shows a node that works. One that is rightly stopped has no
  * problem either, and counts only if a spare signs. */
 bool concerns_show_working_node(const struct agent *agent, const struct concerns *all);

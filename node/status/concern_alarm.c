@@ -206,7 +206,7 @@ void concerns_add_page_before_jail(const struct agent *agent, struct concerns *a
     if (agent->alarm.jail_answer != JAIL_HALF_USED || !found)
         return;
     for (uint32_t i = 0; i < all->count; i++)
-        if (all->list[i].kind == MESSAGE_SIGNING && all->list[i].level == MESSAGE_CRITICAL)
+        if (all->list[i].kind == MESSAGE_SIGNING && all->list[i].is_outage)
             return;
     concerns_repeat_for_kind(all, *found, PROBLEM_NOT_SIGNING, "");
 }

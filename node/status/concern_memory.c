@@ -311,6 +311,9 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
 {
     const struct agent *agent = owner;
     char stands[300];
+    *text = '\0';
+    if (find_case(agent->concerns, kind, about)) /* so any end in the past is an earlier one */
+        return text;
     for (uint32_t i = 0; agent->concerns && i < CONCERNS_PAST; i++) {
         const struct known_concern *past = &agent->concerns->past[i];
         if (past->kind == kind && strcmp(past->about, about) == 0 &&
@@ -323,7 +326,6 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
             return text;
         }
     }
-    *text = '\0';
     return text;
 }
 

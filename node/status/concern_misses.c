@@ -6,7 +6,6 @@
 
 #include "node/feed/turns.h"
 #include "node/guard/guard.h"
-#include "node/notify/open_alerts.h"
 #include "node/notify/queue.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
@@ -18,6 +17,7 @@
 #define MISSED_SHARE 10 /* missing one in so many of the view's blocks is reported, */
 #define MISSED_LATELY 8 /* if one of so many latest blocks is among them */
 #define VOTING_LAG 3    /* a node that is more blocks behind votes too late for the chain */
+#define LONG_MS 60000   /* after which an outage is more than one of several runs of misses */
 #define READ_MS 15000   /* in which a new agent reads the blocks, if anyone shows them */
 
 void status_explain_missing_signatures(const struct agent *agent, bool at_all, struct advice cure,
@@ -212,8 +212,8 @@ static struct concern *report_most_missed(const struct agent *agent, struct conc
     return concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
-/* Reports that most blocks were missed, while the validator signs them all again. The outage's
- * alert stays open with it. */
+/* Reports that most blocks were missed, while the validator signs them all again. An open
+ * alert about those blocks stays open with it. */
 static void report_past_misses(const struct agent *agent, struct concerns *all)
 {
     const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
@@ -233,11 +233,25 @@ static bool is_signature_awaited(const struct concerns *all)
     return false;
 }
 
+/* Returns whether the latest run of missed blocks is an outage of its own. */
+static bool is_run_long(const struct agent *agent)
+{
+    const struct misses_tally *tally = &agent->alarm.misses.rule.tally;
+    const int64_t since_ms = agent->vitals.outage.since_ms;
+    if (planned_is_on_time(agent))
+        return false;
+    if (since_ms != 0 && zclock_mono() - since_ms >= LONG_MS)
+        return true;
+    return tally->is_full && tally->latest_run == tally->blocks;
+}
+
 void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
 {
     enum misses_answer answer = get_answer(agent);
     const struct concern *listed = concerns_find_case(all, PROBLEM_MISSES_MOST);
-    bool says_more = listed && listed->level == MESSAGE_CRITICAL && listed->problem.stage > 0;
+    bool says_more = listed && listed->level == MESSAGE_CRITICAL &&
+                     (listed->problem.stage > 0 ||
+                      (listed->problem.code == PROBLEM_NOT_SIGNING && is_run_long(agent)));
     bool is_explained = concerns_find_outage(all) || is_signature_awaited(all);
     bool has_ceased =
         misses_have_ceased(&agent->alarm.misses.rule) && !vitals_is_node_silent(&agent->vitals);
@@ -252,63 +266,101 @@ void concerns_check_most_missed(const struct agent *agent, struct concerns *all)
 /* Lets a concern, which can be NULL, be sent at once. */
 static void end_delay(struct concern *concern)
 {
-    if (!concern)
-        return;
-    concern->is_outage = true;
-    concern->settle_ms = concern->listed_ms = MESSAGE_SETTLE_MS;
+    if (concern)
+        concern->settle_ms = concern->listed_ms = MESSAGE_SETTLE_MS;
 }
 
-/* Adds the concern of the kind `signing` for the receivers that get no alert about its cause. */
+/* Adds the page of the kind `signing` for the receivers that get no alert about its `cause`, which
+ * can be NULL. */
 static void add_page_for_outage(const struct agent *agent, const struct concern *cause,
                                 struct concerns *all)
 {
     uint32_t kinds = CONCERN_OUTAGE_KINDS | (cause ? cause->same_outage_as : 0);
     struct concern *concern = concerns_find_case(all, PROBLEM_MISSES_MOST);
-    if (!concern || concern->level < MESSAGE_CRITICAL) {
+    if (!concern || !concern->is_outage) {
         const struct problem first = cause ? cause->problem : problem_make(PROBLEM_NONE);
         concern = report_most_missed(agent, all); /* which can move the cause */
         if (first.code != PROBLEM_NONE) {
             concern->problem = first;
             concern->problem.stage = 0;
+        } else { /* with the code of an open alert about missed blocks, it would be no news */
+            concern->problem.code = PROBLEM_NOT_SIGNING;
         }
     }
+    concern->is_outage = true;
     concern->same_outage_as |= kinds;
     end_delay(concern);
 }
 
-/* Returns the time until jail if its approach has to page, or else -1. At half of that time an
- * outage has paged by itself, unless the open alert of a relapse has replaced its page. That needs
- * no blocks, which a dead node does not show. */
-static int64_t measure_paged_jail_ms(const struct agent *agent)
+/* Lets the approach of jail page at once. That is part of an outage only while one lasts. */
+static void add_page_for_jail(const struct agent *agent, struct concerns *all)
 {
-    if (agent->alarm.jail_answer == JAIL_HALF_USED && open_alerts_find_kept(agent->open_alerts))
-        return jail_clock_measure_left_ms(&agent->alarm.jail_clock);
-    return measure_near_jail_ms(agent);
+    const int64_t jail_ms = measure_near_jail_ms(agent);
+    const bool has_read =
+        agent_is_ready(agent) || zclock_mono() - agent->vitals.opened_ms >= READ_MS;
+    struct concern *concern = concerns_find_case(all, PROBLEM_NEAR_JAIL);
+    if (jail_ms >= 0 && has_read) {
+        concern = concern ? concern : report_near_jail(agent, jail_ms, all);
+        end_delay(concern);
+    }
+    if (!concern)
+        return;
+    concern->is_about_misses = true;
+    concern->is_outage = agent->vitals.outage.since_ms != 0;
+}
+
+/* Returns the concern that sums up several runs of missed blocks, or NULL. */
+static struct concern *find_summary(const struct agent *agent, struct concerns *all)
+{
+    struct concern *concern = concerns_find_case(all, PROBLEM_MISSES_MOST);
+    const enum problem_code code = concern ? concern->problem.code : PROBLEM_NONE;
+    if (code == PROBLEM_MISSES_MOST)
+        return get_answer(agent) == MISSES_IN_A_ROW ? NULL : concern;
+    return code == PROBLEM_MISSES_BLOCKS || code == PROBLEM_SIGNS_AGAIN ? concern : NULL;
+}
+
+/* Makes that concern an alert of its own, which stands for no outage. It is not sent for the blocks
+ * of an outage that has paged, nor as a warning about a few blocks. */
+static void set_summary_apart(const struct agent *agent, struct concern *summary)
+{
+    const struct misses *rule = &agent->alarm.misses.rule;
+    const int64_t seen_ms = agent->follow.block_seen_ms;
+    summary->is_outage = false;
+    summary->is_about_misses = true;
+    summary->looks_back_ms =
+        misses_measure_earlier_run_ms(rule) + (seen_ms > 0 ? zclock_mono() - seen_ms : 0);
+    if (summary->level == MESSAGE_WARNING && misses_are_sparse(rule))
+        summary->settle_ms = PROBLEM_NEVER_SENT;
+}
+
+/* Returns the outage of this node or validator that can be sent, or NULL. */
+static struct concern *find_cause(struct concerns *all)
+{
+    for (struct concern *one = all->list; one < all->list + all->count; one++)
+        if (one->is_outage)
+            return one->kind == MESSAGE_HALTED || one->settle_ms == PROBLEM_NEVER_SENT ? NULL : one;
+    return NULL;
 }
 
 void concerns_add_pages_for_misses(const struct agent *agent, struct concerns *all)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    int64_t jail_ms = measure_paged_jail_ms(agent), now_ms = zclock_mono();
-    if (jail_ms >= 0 && (agent_is_ready(agent) || now_ms - agent->vitals.opened_ms >= READ_MS)) {
-        struct concern *listed = concerns_find_case(all, PROBLEM_NEAR_JAIL);
-        end_delay(listed ? listed : report_near_jail(agent, jail_ms, all));
-    }
-    struct concern *warning = concerns_find_case(all, PROBLEM_MISSES_MOST);
-    if (warning && warning->level == MESSAGE_WARNING && misses_are_sparse(&alarm->misses.rule))
-        warning->settle_ms = PROBLEM_NEVER_SENT;
-    enum misses_answer answer = get_answer(agent);
-    struct concern *cause = concerns_find_outage(all);
-    if (cause && (cause->kind == MESSAGE_HALTED || cause->settle_ms == PROBLEM_NEVER_SENT))
-        cause = NULL;
-    bool misses_most = answer != MISSES_FEW && alarm->misses.critical_ms != 0 &&
-                       now_ms - alarm->misses.critical_ms >= MESSAGE_SETTLE_MS;
+    add_page_for_jail(agent, all);
+    struct concern *summary = find_summary(agent, all);
+    if (summary)
+        set_summary_apart(agent, summary);
+    const enum misses_answer answer = get_answer(agent);
+    struct concern *cause = find_cause(all);
+    const bool misses_most = answer != MISSES_FEW && alarm->misses.critical_ms != 0 &&
+                             zclock_mono() - alarm->misses.critical_ms >= MESSAGE_SETTLE_MS;
     /* An agent whose only source is down sees no blocks, and has only the last alarm. */
-    bool is_unseen = alarm->answer == ALARM_RINGS && !vitals_is_follower(&agent->vitals) && cause &&
-                     cause->listed_ms >= PROBLEM_DOWN_SETTLE_MS;
-    if (!misses_most && !is_unseen)
-        return;
-    if (answer != MISSES_RECURRING)
+    const bool is_unseen = alarm->answer == ALARM_RINGS && !vitals_is_follower(&agent->vitals) &&
+                           cause && cause->listed_ms >= PROBLEM_DOWN_SETTLE_MS;
+    const bool is_one_run = misses_most && (answer == MISSES_IN_A_ROW || is_run_long(agent));
+    if (is_one_run || is_unseen) {
         end_delay(cause);
-    add_page_for_outage(agent, cause, all);
+        add_page_for_outage(agent, cause, all);
+    } else if (misses_most && summary && summary->level == MESSAGE_CRITICAL) {
+        end_delay(summary);
+    }
 }

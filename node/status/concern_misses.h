@@ -2,7 +2,8 @@
  *
  * Status shows one cause once, so it leaves these out next to a node that is down. The receivers of
  * alerts get them all the same: notify.rules might send that cause to no one, or its symptoms
- * might never last long enough to be sent. The queue sends one outage to each receiver once. */
+ * might never last long enough to be sent. The queue sends one outage to each receiver once, and
+ * several runs of missed blocks are an alert apart from it. */
 #ifndef STAGGER_NODE_STATUS_CONCERN_MISSES_H
 #define STAGGER_NODE_STATUS_CONCERN_MISSES_H
 

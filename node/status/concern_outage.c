@@ -45,6 +45,7 @@ static void check_repeated_exits(const struct agent *agent, struct concerns *all
     problem_advise(&problem, remedy_advise_log(agent->settings));
     struct concern *concern =
         concern_add(agent, all, is_fresh ? MESSAGE_ERROR : MESSAGE_WARNING, problem);
+    concern->looks_back_ms = zclock_mono() - exits_ms[0];
     if (!is_fresh)
         concern->settle_ms = PROBLEM_NEVER_SENT; /* it is what remains of an outage */
 }
@@ -110,6 +111,16 @@ void concerns_check_outage(const struct agent *agent, struct concerns *all)
     concerns_check_most_missed(agent, all);
     check_repeated_exits(agent, all);
     concerns_check_first_evidence(agent, all);
+}
+
+uint32_t concerns_list_proven_kinds(const struct agent *agent, const struct concerns *all)
+{
+    if (agent->vitals.outage.since_ms != 0)
+        return 0;
+    if (vitals_has_just_signed(&agent->vitals) ||
+        (all->known >> MESSAGE_AWAY & all->known >> MESSAGE_NODE & 1))
+        return CONCERN_OUTAGE_KINDS;
+    return all->known & CONCERN_OUTAGE_KINDS & ~(1u << MESSAGE_FAILED); /* that is always known */
 }
 
 bool concerns_show_working_node(const struct agent *agent, const struct concerns *all)

@@ -387,7 +387,7 @@ class Monitoring(Servers):
         self.expect_panel("Roll call: whom to call", self.kira_id, ("moniker", {}))
 
 
-class Relapse(Servers):
+class Outages(Servers):
     """The first of three agents has the outages. The others ask the two servers before a turn."""
 
     def setUp(self):
@@ -399,9 +399,6 @@ class Relapse(Servers):
         self.start_agent(self.world, 1, NEXT, limits__prometheus=f"http://{self.prometheus}")
         self.start_agent(self.world, 2, NEXT, limits__alertmanager=f"http://{self.manager}")
         self.start_servers()
-
-    def list_codes(self):
-        return [one["code"] for one in self.world.agents[0].status()["concerns"]]
 
     def is_ok(self):
         return self.world.agents[0].status()["verdict"]["word"] == "OK"
@@ -416,27 +413,16 @@ class Relapse(Servers):
 
         wait(are_both_so, f"the turns of the others are held: {are_held}")
 
-    def test_a_relapse_is_a_new_alert_which_stays_open_and_holds_no_turn(self):
+    def test_each_outage_is_an_alert_which_holds_turns_only_while_it_lasts(self):
         wait(self.is_ok, "the validator signs")
         self.wait_for_others(are_held=False)
-        self.world.signal(0, signal.SIGSTOP)
-        (first,) = wait(lambda: self.list_alerts(level="critical"), "the first outage fires")
-        self.assertNotIn("relapse", first["labels"])
-        self.world.signal(0, signal.SIGCONT)
-        wait(self.is_ok, "the first outage is over")
-        metrics = fetch(f"http://{self.targets[self.chain, 0]}/metrics")[1]
-        self.assertNotIn('level="critical"', metrics)
-
-        self.world.signal(0, signal.SIGSTOP)
-        (second,) = wait(lambda: self.list_alerts(relapse="true"), "the relapse fires")
-        self.wait_for_others(are_held=True)
-        self.world.signal(0, signal.SIGCONT)
-        wait(lambda: "alert-open" in self.list_codes(), "status says that the alert is open")
-        self.wait_for_others(are_held=False)
-
-        self.world.signal(0, signal.SIGSTOP)
-        self.wait_for_others(are_held=True)
-        self.world.signal(0, signal.SIGCONT)
-        (last,) = self.list_alerts(level="critical")
-        for key in ("fingerprint", "startsAt"):
-            self.assertEqual(last[key], second[key], "the alert has neither ended nor changed")
+        starts = set()
+        for _ in range(2):
+            self.world.signal(0, signal.SIGSTOP)
+            (alert,) = wait(lambda: self.list_alerts(level="critical"), "the outage fires")
+            starts.add(alert["startsAt"])
+            self.wait_for_others(are_held=True)
+            self.world.signal(0, signal.SIGCONT)
+            wait(lambda: not self.list_alerts(level="critical"), "its alert ends")
+            self.wait_for_others(are_held=False)
+        self.assertEqual(len(starts), 2)

@@ -277,16 +277,17 @@ class Freeze(Case):
         self.assertEqual(list_codes(agent.status()), ["node-hangs", "jailed"])
 
 
-class Relapse(Case):
+class SecondOutage(Case):
     def freeze_node(self) -> None:
         node = self.net.pid(0)
         os.kill(node, signal.SIGSTOP)
         time.sleep(70)
         os.kill(node, signal.SIGCONT)
 
-    def test_its_countdown_shows_once_the_misses_are_past(self) -> None:
+    def test_its_alert_ends_while_status_still_shows_its_misses(self) -> None:
         self.start_network("cosmos", "--signed-blocks-window", "10000")
-        agent = self.start_agent()
+        pager = halts.Pager(self.net.home)
+        agent = self.start_agent({"notify.command": pager.command})
         wait_for_status(agent, lambda status: status.get("signing"), "it signs")
         self.freeze_node()
         wait_for_status(agent, lambda status: status["verdict"]["word"] == "OK", "it is over")
@@ -294,11 +295,9 @@ class Relapse(Case):
         self.freeze_node()
         wait_for_code(agent, "signs-again")
         self.assertEqual(list_codes(agent.status()), ["signs-again"])
-        status = wait_for_status(
-            agent, lambda status: "signs-again" not in list_codes(status), "the misses are past"
-        )
-        self.assertEqual(list_codes(status), ["alert-open"])
-        self.assertIn("(10m left)", status["concerns"][0]["text"])
+        poll(lambda: len(pager.list_lines("over")) == 2, "both alerts end", 10, 1)
+        wait_for_status(agent, lambda status: status["verdict"]["word"] == "OK", "it is over")
+        self.assertEqual(len(pager.list_pages()), 2)
 
 
 class FirstBack(halts.AtHeight):

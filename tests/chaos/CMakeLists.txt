@@ -32,5 +32,5 @@ foreach(name IN ITEMS network mended mended_networks outlook count pool rehearsa
 endforeach()
 
 stagger_script(chaos_calm sweep 1800)
-stagger_script(chaos_relapses long 1800)
+stagger_script(chaos_pages long 1800)
 stagger_script(chaos_hidden long 1800)

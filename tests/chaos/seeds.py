@@ -24,9 +24,16 @@ from .networks.story import (
     draw_volume_binary_story,
 )
 from .pace_stories import PACE_SEEDS, draw_pace_story
+from .page_stories import (
+    AFTER_OK_SEEDS,
+    AFTER_STALLS_SEEDS,
+    SECOND_OUTAGE_SEEDS,
+    draw_second_outage_story,
+    draw_story_after_ok,
+    draw_story_after_stalls,
+)
 from .pair_stories import draw_pair_story
 from .recurring_stories import PAGED_SEEDS, RECURRING_SEEDS, draw_paged_story, draw_recurring_story
-from .relapse_stories import AFTER_OK_SEEDS, RELAPSE_SEEDS, draw_relapse_story, draw_story_after_ok
 from .signer_stories import SIGNER_SEEDS, draw_signer_story
 from .slow_stories import (
     SLOW_HOST_SEEDS,
@@ -105,10 +112,12 @@ def draw_any_story(seed: int) -> Story:
         return draw_leftover_story(seed)
     if seed in RECURRING_SEEDS:
         return draw_recurring_story(seed)
-    if seed in RELAPSE_SEEDS:
-        return draw_relapse_story(seed)
+    if seed in SECOND_OUTAGE_SEEDS:
+        return draw_second_outage_story(seed)
     if seed in AFTER_OK_SEEDS:
         return draw_story_after_ok(seed)
+    if seed in AFTER_STALLS_SEEDS:
+        return draw_story_after_stalls(seed)
     if seed in HIDDEN_SEEDS:
         return draw_hidden_story(seed)
     if seed in PAGED_SEEDS:

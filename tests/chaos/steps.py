@@ -17,8 +17,8 @@ from . import (
     idle_steps,
     mishaps,
     pace_steps,
+    pages,
     recurring,
-    relapses,
     slow_steps,
     troubles,
 )
@@ -685,29 +685,35 @@ STEPS = {
         is_awaited=True,
     ),
     "add a receiver": StepKind(
-        relapses.add_receiver, 0, {"rules": relapses.RULES, "quiet_minutes": relapses.QUIET_MINUTES}
+        pages.add_receiver, 0, {"rules": pages.RULES, "quiet_minutes": pages.QUIET_MINUTES}
     ),
-    "relapse after an end": StepKind(
-        relapses.relapse_after_end,
+    "fail again after an end": StepKind(
+        pages.fail_again_after_end,
         0,
         {
-            "second": relapses.SECOND_PROBLEMS,
-            "fault": relapses.FAULTS,
-            "relapse": relapses.FAULTS,
-            "pause_s": relapses.PAUSES_S,
+            "second": pages.SECOND_PROBLEMS,
+            "fault": pages.FAULTS,
+            "next_fault": pages.FAULTS,
+            "pause_s": pages.PAUSES_S,
         },
         is_awaited=True,
     ),
     "fail three times": StepKind(
-        relapses.fail_three_times,
+        pages.fail_three_times,
         0,
         {
-            "faults": (list(relapses.FAULTS),),
-            "after_ok_s": relapses.AFTER_OK_S,
-            "after_relapse_s": relapses.AFTER_RELAPSE_S,
+            "faults": (list(pages.FAULTS),),
+            "after_ok_s": pages.AFTER_OK_S,
+            "after_second_s": pages.AFTER_SECOND_S,
             "webhook_fails": (False, True),
             "restart_s": (0,),
         },
+        is_awaited=True,
+    ),
+    "fail after stalls": StepKind(
+        pages.fail_after_stalls,
+        0,
+        {"fault": pages.FAULTS, "seconds": (pages.LATER_OUTAGE_S,)},
         is_awaited=True,
     ),
     "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),

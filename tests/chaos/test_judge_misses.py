@@ -21,8 +21,8 @@ def make_history(signs, messages, blocks=100, jailed_at=1000):
     return history
 
 
-def page(at, began="1", level="critical"):
-    return Message(at, "signing", level, "", False, began)
+def page(at, began="1", level="critical", code=""):
+    return Message(at, "signing", level, "", False, began, code)
 
 
 def end(at, began="1"):
@@ -46,15 +46,25 @@ def list_kinds(history):
         ([page(220), end(280)], ["an outage is called over while it lasts", UNPAGED]),
         ([page(220), end(290), page(310, "2")], []),
         (
-            [page(220), end(290), page(310, "2"), end(470, "2")],
+            [page(220), end(290), page(310, "2"), end(464, "2")],
             ["an outage is called over while it lasts", UNPAGED],
         ),
+        ([page(220, code="misses-most"), page(300, "2", code="node-down")], []),
     ],
 )
 def test_a_node_that_signs_one_block_in_six(messages, kinds):
     history = make_history(lambda height: height % 6 == 0, messages)
     history.recurrences.append(Recurrence(120, 600, "stalls"))
     assert list_kinds(history) == kinds
+
+
+@pytest.mark.parametrize(
+    ("later", "kinds"),
+    [([page(400, "2", code="node-down")], []), ([], ["an outage sends no page"])],
+)
+def test_an_outage_pages_under_an_alert_about_missed_blocks(later, kinds):
+    messages = [page(200, code="misses-most"), *later]
+    assert list_kinds(make_history(lambda height: 50 <= height < 56, messages)) == kinds
 
 
 def test_half_of_the_blocks_need_no_page():

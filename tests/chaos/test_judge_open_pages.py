@@ -6,10 +6,8 @@ from tests.chaos.history import Block, History, Message, Period, Status
 from tests.chaos.judge.open_pages import check_open_pages
 from tests.chaos.network import BLOCK_S
 
-OPEN_AT_OK = "status says OK while a page is open"
-EARLY = "the alert of a relapse ends within ten minutes"
-REPEATED = "a new page under the alert of a relapse"
-OVERDUE = "an alert stays open although the node works"
+OVERDUE = "an alert outlasts its outage"
+UNREPEATED = "a page is not repeated"
 LATE = "a page waits for a receiver that works again"
 OUTAGES = (Period(120, 240), Period(360, 480))
 
@@ -27,8 +25,8 @@ def make_history(alerts, outages=OUTAGES):
     return history
 
 
-def show(history, times, *codes):
-    concerns = [{"level": "warning", "code": code} for code in codes]
+def show(history, times, *codes, level="warning"):
+    concerns = [{"level": level, "code": code} for code in codes]
     history.statuses += [Status(at, 0, {"concerns": concerns}, {}) for at in times]
 
 
@@ -36,43 +34,32 @@ def list_kinds(history):
     return sorted({one.kind for one in check_open_pages(history) if not one.excuses})
 
 
-@pytest.mark.parametrize(("end", "kinds"), [(250, []), (350, [OPEN_AT_OK])])
-def test_ok_ends_a_page(end, kinds):
+@pytest.mark.parametrize("codes", [(), ("signs-again",), ("node-exits",)])
+@pytest.mark.parametrize(("end", "kinds"), [(250, []), (350, [OVERDUE])])
+def test_signatures_end_a_page_whatever_else_is_shown(end, kinds, codes):
     history = make_history([(170, end)])
-    show(history, [100, 250])
+    show(history, [100, 280], *codes)
     assert list_kinds(history) == kinds
     history.quiet_hours.append(Period(0, 300))
     assert list_kinds(history) == []
 
 
 @pytest.mark.parametrize(
-    ("alerts", "third", "kinds"),
+    ("repeats", "start", "kinds"),
     [
-        ([(410, 1090)], None, []),
-        ([(410, 490)], None, [EARLY]),
-        ([(410, 1510)], Period(780, 900), []),
-        ([(410, 1090)], Period(780, 900), [EARLY]),
-        ([(410, 1510), (830, 1510)], Period(780, 900), [REPEATED]),
-        ([(410, 1090), (1250, 1330)], Period(1200, 1320), []),
+        ([1975], None, []),
+        ([], None, [UNREPEATED]),
+        ([2100], None, [UNREPEATED]),
+        ([2100], 300, []),
+        ([], 300, [UNREPEATED]),
     ],
 )
-def test_the_alert_of_a_relapse_stays_open(alerts, third, kinds):
-    outages = [*OUTAGES, third] if third else OUTAGES
-    assert list_kinds(make_history([(170, 250), *alerts], outages)) == kinds
-
-
-@pytest.mark.parametrize(
-    ("alerts", "since", "kinds"),
-    [
-        ([(170, 280)], 246, []),
-        ([(170, 350)], 246, [OVERDUE]),
-        ([(170, 250), (410, 1090)], 486, []),
-        ([(170, 250), (410, 1300)], 486, [OVERDUE]),
-    ],
-)
-def test_a_warning_excuses_an_open_alert_only_for_its_time(alerts, since, kinds):
-    history = make_history(alerts)
-    show(history, range(since, alerts[-1][1], BLOCK_S), "alert-open")
+def test_a_page_is_repeated_after_half_an_hour(repeats, start, kinds):
+    history = make_history([(170, 2300)], [Period(120, 2290)])
+    history.messages += [Message(at, "node", "critical", "", False, "170") for at in repeats]
+    if start:
+        history.agent_runs = [Period(-1000, start), Period(start)]
+    show(history, range(180, 2290, 60), "node-down", level="critical")
     assert list_kinds(history) == kinds
 
 

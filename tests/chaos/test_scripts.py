@@ -63,7 +63,7 @@ SCRIPTS = {
     "chaos_signer": "tests.chaos --build {build} --seeds 3712,3713,3718,3723,3726 --no-shrink",
     "chaos_slow": PLAY_SEEDS + "3000002,3000008,3000189,3000558,3900001,3900002",
     "chaos_catching_up": PLAY_SEEDS + "4901-4932",
-    "chaos_relapses": PLAY_SEEDS + "4701-4706,4713,4725,4750,5903-5906",
+    "chaos_pages": PLAY_SEEDS + "4701-4706,4713,4725,4750,5903-5906,5961-5965",
     "chaos_stops": PLAY_SEEDS + "6101-6120",
     "chaos_boots": PLAY_SEEDS + "5201-5206",
     "chaos_unpause": PLAY_SEEDS + "4951-4955,4960",

@@ -8,7 +8,6 @@
 
 #include <cmocka.h>
 
-#include "coord/relapse.h"
 #include "node/base/json_value.h"
 #include "node/base/light_save.h"
 #include "node/agent/internal.h"
@@ -23,7 +22,7 @@
 
 #define LISTED(array) (sizeof(array) / sizeof *(array))
 #define TICK_MS 3000
-#define SETTLED_MS (RELAPSE_MS + 3 * MINUTE_MS) /* after which no outage is remembered */
+#define SETTLED_MS (13 * MINUTE_MS) /* after which no outage is remembered */
 
 int __wrap_runtime_pid(const struct runtime *runtime);
 
@@ -127,25 +126,45 @@ static void assert_one_outage(const struct message *messages, uint32_t count, bo
     assert_true(!is_over || messages[count - 1].over);
 }
 
-/* Asserts the same of the messages after a first outage that has ended, if there is one. */
-static void assert_one_outage_or_relapse(bool is_over)
+static uint32_t count_critical(const struct message *messages, uint32_t count)
 {
-    uint32_t first = 0;
-    while (first < night.sent_count && !night.sent[first].over)
-        first++;
-    while (first < night.sent_count && night.sent[first].over)
-        first++;
-    if (first < night.sent_count)
-        assert_one_outage(night.sent, first, true);
-    else
-        first = 0;
-    assert_one_outage(&night.sent[first], night.sent_count - first, is_over);
+    uint32_t pages = 0;
+    for (uint32_t i = 0; i < count; i++)
+        pages += messages[i].level == MESSAGE_CRITICAL;
+    return pages;
 }
 
-/* The times lie around the delays of the alerts: 15, 30, 45 and 60 seconds. */
-static void a_trouble_that_comes_and_goes_pages_at_most_twice(void **state)
+static uint32_t count_pages(void)
 {
-    static const int64_t downs_ms[] = {18000, 30000, 36000, 48000, 66000, 96000};
+    return count_critical(night.sent, night.sent_count);
+}
+
+/* Returns how many of the pages have got no end. */
+static uint32_t count_open_pages(const struct message *messages, uint32_t count)
+{
+    uint32_t open = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        bool is_open = messages[i].level == MESSAGE_CRITICAL;
+        for (uint32_t later = i + 1; later < count; later++)
+            is_open &= strcmp(messages[later].began, messages[i].began) != 0;
+        open += is_open;
+    }
+    return open;
+}
+
+static void assert_pages(const struct message *messages, uint32_t count, uint32_t pages,
+                         uint32_t open)
+{
+    if (count_critical(messages, count) != pages || count_open_pages(messages, count) != open)
+        print_messages(messages, count);
+    assert_int_equal(count_critical(messages, count), pages);
+    assert_int_equal(count_open_pages(messages, count), open);
+}
+
+/* No single failure lasts long enough for an alert of its own. */
+static void a_trouble_that_comes_and_goes_pages_once(void **state)
+{
+    static const int64_t downs_ms[] = {18000, 24000, 30000};
     for (enum symptom symptom = 0; symptom <= SYMPTOM_COUNT; symptom++)
         for (size_t i = 0; i < LISTED(downs_ms); i++) {
             for (int64_t round = 0; round * downs_ms[i] < 6 * MINUTE_MS; round++) {
@@ -153,10 +172,10 @@ static void a_trouble_that_comes_and_goes_pages_at_most_twice(void **state)
                     symptom < SYMPTOM_COUNT ? symptom : (enum symptom)(round % SYMPTOM_COUNT);
                 fail_once(now, downs_ms[i], downs_ms[i] < 30000 ? 6000 : 12000);
                 if (round * downs_ms[i] >= 2 * MINUTE_MS)
-                    assert_one_outage_or_relapse(false);
+                    assert_one_outage(night.sent, night.sent_count, false);
             }
             pass_time(SETTLED_MS);
-            assert_one_outage_or_relapse(true);
+            assert_one_outage(night.sent, night.sent_count, true);
             (void)end_test(state);
             (void)begin_test(state);
         }
@@ -353,7 +372,7 @@ static uint32_t count_sent(enum message_kind kind, bool over)
     return count;
 }
 
-static void the_end_of_a_second_problem_hides_no_relapse(void **state)
+static void the_end_of_a_second_problem_hides_no_further_outage(void **state)
 {
     static const enum message_kind kinds[] = {MESSAGE_NODE, MESSAGE_FAILED, MESSAGE_CARE};
     for (size_t i = 0; i < 2 * LISTED(kinds); i++) {
@@ -394,7 +413,7 @@ static void a_problem_whose_end_was_withheld_is_news_when_it_returns(void **stat
     }
 }
 
-static void a_relapse_reaches_a_receiver_that_a_different_alert_has_covered(void **state)
+static void a_further_outage_reaches_a_receiver_that_a_different_alert_has_covered(void **state)
 {
     (void)state;
     add_pagerduty("0123456789abcdef0123456789abcdef", "all: all, node: webhook");
@@ -493,32 +512,24 @@ static void an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage(void
     assert_int_equal(count_sent(MESSAGE_CARE, true), 1);
 }
 
-/* --- OK means that no page is open --- */
+/* --- each outage pages --- */
 
 struct shown {
-    bool is_ok, warns_of_alert, has_warnings;
-    bool has_page, has_relapse, is_recovered; /* in the metrics */
+    bool is_ok;
+    bool has_page; /* in the metrics */
 };
 
 static struct shown read_shown(void)
 {
     struct night_outputs outputs;
     night_read_outputs(&outputs);
-    const json_t *worst = json_array_get(json_object_get(outputs.status, "concerns"), 0);
-    const struct shown shown = {
-        .is_ok = outputs.level == 0,
-        .warns_of_alert = outputs.level == 1 && strcmp(in_text(worst, "code"), "alert-open") == 0,
-        .has_warnings = json_array_size(json_object_get(outputs.status, "warnings")) > 0,
-        .has_page = strstr(outputs.metrics, "level=\"critical\"") != NULL,
-        .has_relapse = strstr(outputs.metrics, "relapse=\"true\"") != NULL,
-        .is_recovered = strstr(outputs.metrics, "\nstagger_problem_recovered{") != NULL};
+    const struct shown shown = {.is_ok = outputs.level == 0,
+                                .has_page = strstr(outputs.metrics, "level=\"critical\"") != NULL};
     night_free_outputs(&outputs);
-    assert_false(shown.is_ok && shown.has_page);
-    assert_int_equal(shown.has_warnings, !shown.is_ok);
     return shown;
 }
 
-/* Returns how long it takes until status says OK. */
+/* Returns how long it takes until status says OK. No page is open then. */
 static int64_t wait_for_ok(void)
 {
     int64_t waited_ms = 0;
@@ -526,101 +537,98 @@ static int64_t wait_for_ok(void)
         assert_true(waited_ms < SETTLED_MS);
         pass_time(TICK_MS);
     }
+    assert_false(read_shown().has_page);
     return waited_ms;
 }
 
-static uint32_t count_pages(void)
+/* After the shorter pauses, status still shows that most blocks were missed. */
+static void three_outages_are_three_pages_and_three_ends(void **state)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < night.sent_count; i++)
-        count += night.sent[i].level == MESSAGE_CRITICAL;
-    return count;
+    static const int64_t pauses_ms[] = {0, 18000, 48000, 78000, 3 * MINUTE_MS};
+    for (enum symptom symptom = 0; symptom < SYMPTOM_COUNT; symptom++)
+        for (size_t i = 0; i < LISTED(pauses_ms); i++) {
+            add_pagerduty("key", "all: all, node: webhook");
+            for (uint32_t outages = 1; outages <= 3; outages++) {
+                fail_once(symptom, 90000, 0);
+                assert_pages(night.sent, night.sent_count, outages, 1);
+                assert_pages(night.paged, night.paged_count, outages, 1);
+                assert_true(read_shown().has_page);
+                pass_time(18000);
+                assert_pages(night.sent, night.sent_count, outages, 0);
+                assert_pages(night.paged, night.paged_count, outages, 0);
+                assert_false(read_shown().has_page);
+                assert_last_word(night.sent, night.sent_count, true);
+                pass_time(pauses_ms[i]);
+            }
+            pass_time(SETTLED_MS);
+            assert_int_equal(night.sent_count, 6);
+            assert_int_equal(night.paged_count, 6);
+            (void)end_test(state);
+            (void)begin_test(state);
+        }
 }
 
-/* Lets a first outage page and end, and then a second one page. */
-static void fail_twice(enum symptom symptom, int64_t pause_ms, bool restarts)
+static void stall_often(void)
 {
-    fail_once(EXITED, 2 * MINUTE_MS, 0);
-    assert_false(read_shown().has_relapse);
-    assert_in_range(wait_for_ok(), TICK_MS, 18000);
-    assert_one_outage(night.sent, night.sent_count, true);
-    if (restarts)
-        restart_agent();
-    pass_time(pause_ms);
-    fail_once(symptom, 2 * MINUTE_MS, 0);
-    assert_int_equal(count_pages(), 2);
-    assert_true(read_shown().has_page);
+    for (int round = 0; round < 5; round++)
+        fail_once(FROZEN, 30000, 12000);
 }
 
-static void the_alert_of_a_relapse_stays_open_for_ten_minutes(void **state)
+static void each_outage_pages_under_an_open_alert_about_missed_blocks(void **state)
 {
     for (int i = 0; i < 2 * SYMPTOM_COUNT; i++) {
-        fail_twice((enum symptom)(i / 2), i < SYMPTOM_COUNT ? 0 : 8 * MINUTE_MS, i % 2 == 1);
-        assert_true(read_shown().has_relapse && !read_shown().is_recovered);
-        pass_time(5 * MINUTE_MS);
+        add_pagerduty("key", "all: all, node: webhook");
+        stall_often();
+        assert_pages(night.sent, night.sent_count, 1, 1);
         if (i % 2 == 1)
             restart_agent();
-        pass_time(4 * MINUTE_MS + 57000);
-        const struct shown shown = read_shown();
-        assert_true(shown.warns_of_alert && shown.has_relapse && shown.is_recovered);
-        assert_last_word(night.sent, night.sent_count, false);
-        assert_in_range(wait_for_ok(), TICK_MS, 2 * MINUTE_MS);
-        assert_last_word(night.sent, night.sent_count, true);
-        assert_int_equal(night.sent_count, 4);
+        for (uint32_t pages = 2; pages <= 3; pages++) {
+            fail_once((enum symptom)(i / 2), 2 * MINUTE_MS, 0);
+            assert_pages(night.sent, night.sent_count, pages, 2);
+            assert_pages(night.paged, night.paged_count, pages, 2);
+            pass_time(18000);
+            assert_pages(night.sent, night.sent_count, pages, 1);
+            assert_last_word(night.sent, night.sent_count, false);
+        }
+        pass_time(SETTLED_MS);
+        assert_pages(night.sent, night.sent_count, 3, 0);
+        assert_pages(night.paged, night.paged_count, 3, 0);
         (void)end_test(state);
         (void)begin_test(state);
     }
 }
 
-static void an_outage_after_more_than_ten_minutes_is_a_first_one(void **state)
+static void an_outage_that_has_paged_covers_no_later_missed_blocks(void **)
 {
-    (void)state;
-    fail_twice(EXITED, RELAPSE_MS, true);
-    assert_false(read_shown().has_relapse);
-    assert_in_range(wait_for_ok(), TICK_MS, 18000);
-    assert_int_equal(night.sent_count, 4);
+    fail_once(EXITED, 90000, 18000);
+    assert_pages(night.sent, night.sent_count, 1, 0);
+    stall_often();
+    assert_pages(night.sent, night.sent_count, 2, 1);
 }
 
-static void a_further_outage_sends_nothing_and_begins_the_time_again(void **state)
+/* Each failure pages as `node`, and is too short for a page of the kind `signing`. */
+static void outages_cover_their_blocks_only_where_they_have_paged(void **state)
 {
-    (void)state;
-    fail_twice(EXITED, MINUTE_MS, false);
-    for (enum symptom symptom = 0; symptom < SYMPTOM_COUNT; symptom++) {
-        pass_time(9 * MINUTE_MS);
-        fail_once(symptom, 2 * MINUTE_MS, 0);
-        assert_true(read_shown().has_page && !read_shown().is_recovered);
+    add_pagerduty("key", "all: all, node: webhook");
+    for (int is_night = 0; is_night <= 1; is_night++) {
+        for (int round = 0; round < 4; round++)
+            fail_once(EXITED, 48000, 12000);
+        assert_true(is_night ? count_sent(MESSAGE_SIGNING, false) > 0 : night.paged_count > 0);
+        (void)end_test(state);
+        (void)begin_test(state);
+        set_quiet_hours(0, 30, "signing");
     }
-    assert_int_equal(night.sent_count, 3);
-    assert_in_range(wait_for_ok(), RELAPSE_MS, RELAPSE_MS + 18000);
-    fail_once(EXITED, 2 * MINUTE_MS, 0);
-    assert_int_equal(count_pages(), 3);
-    assert_in_range(wait_for_ok(), TICK_MS, 18000);
 }
 
-static void the_approach_of_jail_pages_each_time_under_an_open_alert(void **state)
+static void the_approach_of_jail_pages_in_each_outage(void **)
 {
-    (void)state;
     night.facts->properties.max_mischance = 60;
-    fail_twice(EXITED, MINUTE_MS, false);
-    for (uint32_t pages = 3; pages <= 4; pages++) {
-        pass_time(4 * MINUTE_MS);
-        assert_true(read_shown().warns_of_alert);
-        assert_last_word(night.sent, night.sent_count, false);
-        fail_once(EXITED, 5 * MINUTE_MS, 0);
-        assert_int_equal(count_pages(), pages);
+    for (uint32_t outages = 1; outages <= 3; outages++) {
+        fail_once(EXITED, 6 * MINUTE_MS, 2 * MINUTE_MS);
+        assert_true(count_pages() >= outages);
+        assert_int_equal(count_sent(MESSAGE_NODE, true), outages);
+        assert_int_equal(count_open_pages(night.sent, night.sent_count), 0);
     }
-}
-
-static void no_end_is_an_all_clear_while_the_alert_of_a_relapse_is_open(void **state)
-{
-    (void)state;
-    fail_twice(EXITED, MINUTE_MS, false);
-    set_second_problem(MESSAGE_NODE, true);
-    pass_time(2 * MINUTE_MS);
-    set_second_problem(MESSAGE_NODE, false);
-    pass_time(MINUTE_MS);
-    assert_true(night.sent[night.sent_count - 1].over);
-    assert_last_word(night.sent, night.sent_count, false);
 }
 
 static void status_waits_for_no_receiver(void **state)
@@ -633,20 +641,107 @@ static void status_waits_for_no_receiver(void **state)
 }
 
 /* The chain bonds the validator again, but others have more stake, so it has nothing to sign. */
-static void a_page_without_evidence_of_its_end_is_shown_and_then_lapses(void **state)
+static void a_page_without_evidence_of_its_end_lapses_after_ten_minutes(void **)
 {
-    (void)state;
     set_symptom(MUTE, true);
     pass_time(2 * MINUTE_MS);
     change_setting(SETTING_CHAIN_KIND, "cosmos");
     night.facts->patience.who.is_bonded = true;
     world_put(&night.chain, US, false);
-    pass_time(61 * MINUTE_MS);
-    assert_true(read_shown().warns_of_alert);
-    assert_in_range(wait_for_ok(), 8 * MINUTE_MS, 10 * MINUTE_MS);
+    pass_time(9 * MINUTE_MS);
+    assert_int_equal(count_sent(MESSAGE_SIGNING, true), 0);
+    pass_time(2 * MINUTE_MS);
     assert_int_equal(count_sent(MESSAGE_SIGNING, true), 1);
     for (uint32_t i = 0; i < night.sent_count; i++)
         assert_false(night.sent[i].kind == MESSAGE_SIGNING && is_all_clear(&night.sent[i]));
+}
+
+static void a_page_that_awaits_its_evidence_hides_no_further_outage(void **)
+{
+    set_symptom(MUTE, true);
+    pass_time(2 * MINUTE_MS);
+    change_setting(SETTING_CHAIN_KIND, "cosmos");
+    night.facts->patience.who.is_bonded = true;
+    world_put(&night.chain, US, false);
+    pass_time(MINUTE_MS);
+    const uint32_t pages = count_pages();
+    set_symptom(EXITED, true);
+    pass_time(15 * MINUTE_MS);
+    assert_int_equal(count_pages(), pages + 1);
+    assert_int_equal(count_sent(MESSAGE_SIGNING, true), 0); /* the node has not worked */
+}
+
+/* --- repeats --- */
+
+static void add_patience(void)
+{
+    night.facts->properties.max_mischance = 100000;
+}
+
+static void a_page_is_repeated_every_half_hour_with_the_present_advice(void **)
+{
+    add_patience();
+    add_pagerduty("key", "all: all");
+    fail_once(EXITED, 20 * MINUTE_MS, 0);
+    set_symptom(MUTE, true);
+    pass_time(10 * MINUTE_MS);
+    assert_int_equal(night.sent_count, 1);
+    pass_time(MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 2, 1);
+    assert_in_range(night.sent[1].time_ms - night.sent[0].time_ms, MESSAGE_REPEAT_MS,
+                    MESSAGE_REPEAT_MS + 2 * TICK_MS);
+    assert_string_not_equal(night.sent[1].text, night.sent[0].text);
+    pass_time(30 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 3, 1);
+    set_symptom(MUTE, false);
+    pass_time(60 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 3, 0);
+    assert_one_outage(night.paged, night.paged_count, true);
+}
+
+static void a_repeat_counts_from_the_start_of_the_agent(void **)
+{
+    add_patience();
+    set_symptom(EXITED, true);
+    pass_time(29 * MINUTE_MS);
+    restart_agent();
+    pass_time(29 * MINUTE_MS);
+    assert_int_equal(night.sent_count, 1);
+    pass_time(2 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 2, 1);
+}
+
+static void no_repeats_pile_up_for_a_receiver_that_is_unreachable(void **)
+{
+    add_patience();
+    night.receiver_refuses = true;
+    set_symptom(EXITED, true);
+    pass_time(80 * MINUTE_MS);
+    night.receiver_refuses = false;
+    set_second_problem(MESSAGE_CARE, true); /* no timer runs here, so this wakes the queue */
+    pass_time(29 * MINUTE_MS);
+    assert_int_equal(count_pages(), 1);
+    pass_time(2 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 2, 1);
+}
+
+static void a_repeat_waits_for_the_end_of_quiet_hours(void **)
+{
+    add_patience();
+    set_quiet_hours(10, 80, "away");
+    set_symptom(EXITED, true);
+    pass_time(78 * MINUTE_MS);
+    assert_int_equal(count_pages(), 1);
+    pass_time(10 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 2, 1);
+}
+
+static void an_alert_that_is_no_outage_is_not_repeated(void **)
+{
+    set_second_problem(MESSAGE_FAILED, true);
+    set_second_problem(MESSAGE_NODE, true);
+    pass_time(65 * MINUTE_MS);
+    assert_int_equal(night.sent_count, 2);
 }
 
 /* --- what must not be held back --- */
@@ -1099,7 +1194,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
-        TEST(a_trouble_that_comes_and_goes_pages_at_most_twice),
+        TEST(a_trouble_that_comes_and_goes_pages_once),
         TEST(a_restart_of_the_agent_neither_ends_nor_repeats_it),
         TEST(a_crash_of_forty_seconds_pages_no_one),
         TEST(a_tenth_at_random_pages_no_one_and_a_quarter_warns),
@@ -1111,21 +1206,27 @@ int main(void)
         TEST(one_receiver_is_enough_to_hear_an_alert),
         TEST(an_alert_for_a_misconfigured_receiver_is_unheard),
         TEST(an_alert_that_is_meant_for_no_one_is_not_unheard),
-        TEST(the_end_of_a_second_problem_hides_no_relapse),
+        TEST(the_end_of_a_second_problem_hides_no_further_outage),
         TEST(a_problem_whose_end_was_withheld_is_news_when_it_returns),
-        TEST(a_relapse_reaches_a_receiver_that_a_different_alert_has_covered),
+        TEST(a_further_outage_reaches_a_receiver_that_a_different_alert_has_covered),
         TEST(the_alert_of_a_halt_hides_no_node_that_misses_the_blocks_after_it),
         TEST(a_new_receiver_learns_of_the_outage),
         TEST(an_alert_that_waits_for_the_morning_stands_for_no_urgent_one),
         TEST(an_alert_that_was_sent_before_the_quiet_hours_stands),
         TEST(an_all_clear_from_the_night_waits_for_the_end_of_a_later_outage),
-        TEST(the_alert_of_a_relapse_stays_open_for_ten_minutes),
-        TEST(an_outage_after_more_than_ten_minutes_is_a_first_one),
-        TEST(a_further_outage_sends_nothing_and_begins_the_time_again),
-        TEST(the_approach_of_jail_pages_each_time_under_an_open_alert),
-        TEST(no_end_is_an_all_clear_while_the_alert_of_a_relapse_is_open),
+        TEST(three_outages_are_three_pages_and_three_ends),
+        TEST(each_outage_pages_under_an_open_alert_about_missed_blocks),
+        TEST(an_outage_that_has_paged_covers_no_later_missed_blocks),
+        TEST(outages_cover_their_blocks_only_where_they_have_paged),
+        TEST(the_approach_of_jail_pages_in_each_outage),
         TEST(status_waits_for_no_receiver),
-        TEST(a_page_without_evidence_of_its_end_is_shown_and_then_lapses),
+        TEST(a_page_without_evidence_of_its_end_lapses_after_ten_minutes),
+        TEST(a_page_that_awaits_its_evidence_hides_no_further_outage),
+        TEST(a_page_is_repeated_every_half_hour_with_the_present_advice),
+        TEST(a_repeat_counts_from_the_start_of_the_agent),
+        TEST(no_repeats_pile_up_for_a_receiver_that_is_unreachable),
+        TEST(a_repeat_waits_for_the_end_of_quiet_hours),
+        TEST(an_alert_that_is_no_outage_is_not_repeated),
         TEST(a_sentry_that_freezes_again_and_again_is_reported),
         TEST(an_outage_hides_no_key_of_a_different_validator),
         TEST(an_outage_stays_open_while_its_node_is_on_a_fork),

@@ -97,6 +97,7 @@ stagger_pytest(real_spare_docker real 900 test_spare_docker.py ${with_peers}) # 
 stagger_script(real_spare_kira real 1800 ${with_peers})
 stagger_pytest(real_history real 2400 test_history.py ${with_peers})
 stagger_pytest(real_stalls real 1200 test_stalls.py ${with_peers})
+stagger_pytest(real_pages real 2400 test_pages.py ${with_peers}) # needs root and mmdebstrap
 stagger_pytest(real_silent_tunnel real 600 test_silent_tunnel.py ${with_few_peers})
 stagger_pytest(real_frozen_agent real 900 test_frozen_agent.py ${with_peers})
 stagger_pytest(real_skip real 1200 test_skip.py ${with_peers})

@@ -1,12 +1,20 @@
 """Judges `misses-page` by the blocks and by what the operator's pager has got. A story without a
 pager cannot violate it."""
 
-from itertools import pairwise
+from itertools import groupby, pairwise
 
 from ..history import FOREVER, Block, Event, History, Message
 from .excuses import excuse
 from .facts import FORGIVEN_BLOCKS, NOTICED_BLOCKS, Violation, Violations, count_missed
-from .open_pages import DELIVERY_S, check_open_pages, find_end, list_pages
+from .open_pages import (
+    MISSES_CODES,
+    OUTAGE_CODES,
+    check_open_pages,
+    find_end,
+    has_signed_lately,
+    list_pages,
+    shows_outage,
+)
 
 # Of 20 blocks. The agent's rule needs 11, and a single run that ends at once is over.
 MOST_BLOCKS = 13
@@ -35,6 +43,8 @@ def is_miss_planned(history: History, block: Block) -> bool:
 
 
 def list_unpaged_misses(history: History) -> Violations:
+    """The blocks before the end of a page have been reported."""
+    ends = [find_end(history, page) for page in list_pages(history)]
     counted = [
         block
         for block in history.find_blocks(history.began_at, FOREVER)
@@ -42,7 +52,10 @@ def list_unpaged_misses(history: History) -> Violations:
     ]
     for end in range(MOST_BLOCKS, len(counted) + 1):
         window = counted[max(0, end - NOTICED_BLOCKS) : end]
-        missed = [block for block in window if block.missed and not block.has_late_vote]
+        told_at = max((at for at in ends if at < window[-1].at), default=-FOREVER)
+        missed = [
+            one for one in window if one.missed and not one.has_late_vote and one.at > told_at
+        ]
         due_at = window[-1].at + PAGE_S + BLIND_S * (not history.has_other_rpcs)
         if len(missed) < MOST_BLOCKS or not window[-1].missed or due_at > history.blocks[-1].at:
             continue
@@ -52,6 +65,43 @@ def list_unpaged_misses(history: History) -> Violations:
                 "no page while most blocks are missed",
                 f"{len(missed)} of {len(window)}",
                 excuse(history, missed[0].at, due_at, "agent-disturbed"),
+            )
+
+
+def has_outage_begun_earlier(history: History, at: float) -> bool:
+    """Returns whether the signatures up to this time have ended nothing, as those of a spare do
+    not for a node that is down."""
+    shown = [status for status in history.statuses if status.at <= at][-1:]
+    return (
+        not has_signed_lately(history, at)
+        or any(map(shows_outage, shown))
+        or any(
+            page.at <= at < find_end(history, page) and page.code not in OUTAGE_CODES + MISSES_CODES
+            for page in list_pages(history)
+        )
+    )
+
+
+def list_unpaged_outages(history: History) -> Violations:
+    """Each long run of missed blocks gets a page of its own, whichever alert is open."""
+
+    def is_missed(block: Block) -> bool:
+        return block.missed and not block.has_late_vote and not is_miss_planned(history, block)
+
+    for is_outage, group in groupby(history.find_blocks(history.began_at, FOREVER), is_missed):
+        run = list(group)
+        if not is_outage or len(run) < MOST_BLOCKS:
+            continue
+        since = history.find_blocks(0, run[0].at - 0.001)[-1].at
+        due_at = run[MOST_BLOCKS - 1].at + PAGE_S + BLIND_S * (not history.has_other_rpcs)
+        if due_at > run[-1].at or has_outage_begun_earlier(history, since):
+            continue
+        if not any(since - PAGE_S <= page.at <= due_at for page in list_pages(history)):
+            yield Violation(
+                due_at,
+                "an outage sends no page",
+                f"{len(run)} blocks",
+                excuse(history, since - BLIND_S, due_at, "agent-disturbed"),
             )
 
 
@@ -75,23 +125,26 @@ def list_unpaged_jails(history: History) -> Violations:
             )
 
 
-def split_at_first_end(history: History, sent: list[Message]) -> list[list[Message]]:
-    """Returns the messages before and after the end of the first page. That end can come as soon as
-    the validator has signed a block."""
-    first = next((message for message in sent if message.level == "critical"), None)
-    end = find_end(history, first) if first else FOREVER
-    latest = history.find_blocks(0, end)[-SIGNED_BLOCKS:]
-    if not any(block.signed or block.has_late_vote for block in latest):
-        return [sent]
-    return [
-        [one for one in sent if one.at < end - DELIVERY_S or (one.at <= end and not one.is_end)],
-        [one for one in sent if one.at > end + DELIVERY_S * one.is_end],
-    ]
+def find_needless_word(history: History, earlier: list[Message], later: Message) -> str:
+    """Returns what is wrong with a message after these others, or an empty text."""
+    if later.is_end:
+        latest = history.find_blocks(0, later.at)[-SIGNED_BLOCKS:]
+        has_signed = any(block.signed or block.has_late_vote for block in latest)
+        return "" if has_signed else "an outage is called over while it lasts"
+    standing = [one for one in earlier if not one.is_end and find_end(history, one) > later.at]
+    for one in standing:
+        if (one.code in MISSES_CODES) != (later.code in MISSES_CODES):
+            continue
+        if later.level != "critical" and one.level == "critical":
+            return "a lesser alert for one outage"
+        if later.level == one.level == "critical":
+            return "a second alert for one outage"
+    return ""
 
 
 def list_repeated_alerts(history: History) -> Violations:
-    """A trouble that comes and goes is at most a first outage and its relapse. Each gets worse if
-    the level rises, if jail comes near, and with the jail itself."""
+    """A trouble that comes and goes has one page open for its missed blocks, and one for its present
+    outage. Each gets worse if the level rises, if jail comes near, and with the jail itself."""
     for trouble in history.recurrences:
         blocks = history.find_blocks(trouble.since, trouble.until)
         worse = (
@@ -105,14 +158,9 @@ def list_repeated_alerts(history: History) -> Violations:
             for message in history.messages
             if trouble.since <= message.at <= until and message.kind in OUTAGE_KINDS
         ]
-        parts = split_at_first_end(history, sent)
-        for earlier, later in (pair for part in parts for pair in pairwise(part)):
-            if later.is_end:
-                yield Violation(later.at, "an outage is called over while it lasts", later.line)
-            elif later.level != "critical" and earlier.level == "critical":
-                yield Violation(later.at, "a lesser alert for one outage", later.line)
-            elif later.level == earlier.level:
-                yield Violation(later.at, "a second alert for one outage", later.line)
+        for place, later in enumerate(sent):
+            if kind := find_needless_word(history, sent[:place], later):
+                yield Violation(later.at, kind, later.line)
 
 
 def check_misses_page(history: History) -> Violations:
@@ -120,5 +168,6 @@ def check_misses_page(history: History) -> Violations:
         yield from check_open_pages(history)
     if history.has_pager and history.chain != "sentry":
         yield from list_unpaged_misses(history)
+        yield from list_unpaged_outages(history)
         yield from list_unpaged_jails(history)
         yield from list_repeated_alerts(history)

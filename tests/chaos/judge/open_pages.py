@@ -1,18 +1,16 @@
-"""Judges the part of `misses-page` that says how long a page stays open, and when it arrives. Quiet
-hours delay messages on purpose, so their time is not judged."""
-
-from itertools import groupby
+"""Judges the part of `misses-page` that says when a page ends, is repeated, and arrives. Quiet hours
+delay messages on purpose, so their time is not judged."""
 
 from ..history import FOREVER, History, Message, Status
 from .excuses import excuse
 from .facts import Violation, Violations
 
-RELAPSE_S = 600
+REPEAT_S = 1800
 DELIVERY_S = 3
 RETRY_S = 10
 SLACK_S = 30  # between what the blocks show and what the agent sees
-FIRST_END_S = 60  # for which status can wait for the evidence of an end
-DOWN_BLOCKS = 10  # in a row, which the agent has to take for a further outage
+SIGNED_BLOCKS = 5  # in a row, which the agent has to take for the end of an outage
+MISSES_CODES = ("misses-most", "misses-blocks", "near-jail")  # these outlast an outage
 OUTAGE_CODES = (
     "node-down",
     "node-silent",
@@ -20,7 +18,6 @@ OUTAGE_CODES = (
     "node-stuck",
     "signer-away",
     "not-signing",
-    "misses-most",
     "signing-unproven",
     "maintenance-overdue",
 )
@@ -47,81 +44,65 @@ def is_ok(status: Status) -> bool:
     return all(concern["level"] == "info" for concern in status.answer["concerns"])
 
 
-def list_pages_open_at_ok(history: History) -> Violations:
-    """An agent that is killed can lose the end that it is sending."""
+def shows_outage(status: Status) -> bool:
+    return any(
+        concern["level"] == "critical" and concern.get("code") not in MISSES_CODES
+        for concern in status.answer["concerns"]
+    )
+
+
+def has_signed_lately(history: History, at: float) -> bool:
+    latest = history.find_blocks(at - 2 * SLACK_S, at)[-SIGNED_BLOCKS:]
+    return len(latest) == SIGNED_BLOCKS and all(block.signed for block in latest)
+
+
+def list_overdue_ends(history: History) -> Violations:
+    """The page of an outage ends with the signatures, whatever else status shows. One about missed
+    blocks can last until status says OK. An agent that is killed can lose the end that it sends."""
     for page in list_pages(history):
         end = find_end(history, page)
         for status in history.statuses:
             due_at = status.at + DELIVERY_S
-            is_open = page.at < status.at and due_at < min(end, history.ended_at)
-            if is_open and is_ok(status) and not is_quiet(history, page.at, due_at):
-                since = page.at if end == FOREVER else status.at - DELIVERY_S
+            if not (page.at < status.at and due_at < min(end, history.ended_at)):
+                continue
+            is_over = (page.code in OUTAGE_CODES and not shows_outage(status)) or (
+                page.code in MISSES_CODES and is_ok(status)
+            )
+            if (
+                is_over
+                and has_signed_lately(history, status.at)
+                and not is_quiet(history, page.at, due_at)
+            ):
+                since = page.at if end == FOREVER else status.at - 2 * SLACK_S
                 yield Violation(
                     status.at,
-                    "status says OK while a page is open",
+                    "an alert outlasts its outage",
                     page.line,
                     excuse(history, since, due_at, "agent-disturbed"),
                 )
 
 
-def is_relapse(history: History, page: Message) -> bool:
-    """Returns whether the page has surely come within ten minutes of an earlier outage's end. That
-    end is no earlier than the first signature after its page."""
-    earlier = [one for one in list_outage_pages(history) if one.at < page.at]
-    if not earlier or any(find_end(history, one) > page.at for one in earlier):
-        return False
-    blocks = history.find_blocks(earlier[-1].at, page.at)
-    back_at = next((block.at for block in blocks if block.signed), -FOREVER)
-    return page.at < back_at + RELAPSE_S - SLACK_S
-
-
-def find_last_outage_end(history: History, since: float, until: float) -> float:
-    """Returns the end of the last long run of missed blocks that no command can have caused."""
-    runs = (
-        list(run)
-        for is_missed, run in groupby(history.find_blocks(since, until), lambda block: block.missed)
-        if is_missed
-    )
-    if history.find_commands(since, until, "reboot", "pause", "cancel"):
-        return since
-    return max((run[-1].at for run in runs if len(run) >= DOWN_BLOCKS), default=since)
-
-
-def list_unkept_relapses(history: History) -> Violations:
+def list_lost_repeats(history: History) -> Violations:
+    """Half an hour counts from the latest page or start of the agent."""
+    pages = list_pages(history)
     for page in list_outage_pages(history):
-        end = find_end(history, page)
-        if not is_relapse(history, page) or is_quiet(history, 0, end):
-            continue
-        if end < find_last_outage_end(history, page.at, end) + RELAPSE_S - SLACK_S:
-            yield Violation(end, "the alert of a relapse ends within ten minutes", page.line)
-        for later in list_outage_pages(history):
-            has_worked = any(block.signed for block in history.find_blocks(page.at, later.at))
-            if has_worked and later.at < end and later.began != page.began:
-                yield Violation(later.at, "a new page under the alert of a relapse", later.line)
-
-
-def shows_open_alert(status: Status) -> bool:
-    return any(concern.get("code") == "alert-open" for concern in status.answer["concerns"])
-
-
-def list_overdue_ends(history: History) -> Violations:
-    """Status can say that the alert about an outage is open only for so long, if the validator
-    signs. After a second page it can be that of a relapse."""
-    for is_shown, group in groupby(history.statuses, shows_open_alert):
-        shown = list(group)
-        pages = [page for page in list_outage_pages(history) if page.at < shown[0].at]
-        if not is_shown or all(find_end(history, page) < shown[-1].at for page in pages):
-            continue
-        is_first = sum(page.at < shown[0].at for page in list_pages(history)) == 1
-        since = shown[-1].at - (FIRST_END_S if is_first else RELAPSE_S + SLACK_S)
-        blocks = history.find_blocks(since, shown[-1].at)
-        if shown[0].at < since and blocks and all(block.signed for block in blocks):
-            yield Violation(
-                shown[-1].at,
-                "an alert stays open although the node works",
-                pages[-1].line,
-                excuse(history, since, shown[-1].at, "agent-disturbed", "chain-halted"),
-            )
+        starts = (run.since for run in history.agent_runs if run.since > page.at)
+        for since in (page.at, *starts):
+            due_at = since + REPEAT_S + SLACK_S
+            shown = [one for one in history.statuses if since + SLACK_S < one.at <= due_at]
+            if due_at >= min(find_end(history, page), history.ended_at):
+                continue
+            if not shown or not all(map(shows_outage, shown)) or is_quiet(history, since, due_at):
+                continue
+            if history.find_agent_start(due_at) <= since and not any(
+                since < one.at <= due_at for one in pages
+            ):
+                yield Violation(
+                    due_at,
+                    "a page is not repeated",
+                    page.line,
+                    excuse(history, since + SLACK_S, due_at, "agent-disturbed"),
+                )
 
 
 def list_late_pages(history: History) -> Violations:
@@ -139,7 +120,6 @@ def list_late_pages(history: History) -> Violations:
 
 
 def check_open_pages(history: History) -> Violations:
-    yield from list_pages_open_at_ok(history)
-    yield from list_unkept_relapses(history)
     yield from list_overdue_ends(history)
+    yield from list_lost_repeats(history)
     yield from list_late_pages(history)

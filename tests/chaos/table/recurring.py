@@ -6,7 +6,7 @@ import asyncio
 from ..history import FOREVER, History
 from ..judge.facts import Violation
 from ..judge.misses import OUTAGE_KINDS, check_misses_page
-from ..judge.open_pages import RELAPSE_S, find_end, list_pages
+from ..judge.open_pages import find_end
 from ..recurring import DOWNS_S, PARTS, fail_again_and_again
 from .checks import NOISE, Findings
 from .hosts import VARIED
@@ -15,7 +15,6 @@ from .troubles import TroubledHost
 UP_S = 9
 LASTS_S = 240
 # The alert ends within this time: the pause before a node's next start, and a window of 20 blocks.
-# That of a relapse takes RELAPSE_S more.
 END_S = 210
 # Repeated exits stay an error for so long. Only then does the alert begin to end.
 FRESH_EXIT_S = 120
@@ -43,8 +42,6 @@ async def tell_recurring_story(name: str, host: TroubledHost) -> None:
     await fail_again_and_again(host, part, int(down_s), UP_S, LASTS_S)
     await asyncio.sleep(END_S * (part != "spare"))  # which has had that time before its return
     await asyncio.sleep(FRESH_EXIT_S * (part == "crashes"))
-    if any(find_end(host.history, page) == FOREVER for page in list_pages(host.history)[1:]):
-        await asyncio.sleep(RELAPSE_S)
 
 
 def check_recurring_story(history: History) -> Findings:

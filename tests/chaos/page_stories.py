@@ -1,14 +1,16 @@
-"""Draws the stories with two open alerts and a relapse, for `last-word-true`, and those with an
-outage after an OK, for `misses-page`."""
+"""Draws the stories with two open alerts and a second outage, for `last-word-true`, and those with
+several outages or a long one, for `misses-page`."""
 
 import random
 from typing import Any
 
 from .network import LATE_JAIL
-from .relapses import (
+from .pages import (
     AFTER_OK_S,
-    AFTER_RELAPSE_S,
+    AFTER_SECOND_S,
     FAULTS,
+    LATER_OUTAGE_S,
+    LONG_S,
     PAUSES_S,
     QUIET_MINUTES,
     RULES,
@@ -16,8 +18,9 @@ from .relapses import (
 )
 from .story import HOST_DIMENSIONS, Story
 
-RELAPSE_SEEDS = range(4701, 4801)
+SECOND_OUTAGE_SEEDS = range(4701, 4801)
 AFTER_OK_SEEDS = range(5901, 5961)
+AFTER_STALLS_SEEDS = range(5961, 5985)
 BAD_PATCH = {
     "do": "install",
     "after": "time",
@@ -30,9 +33,9 @@ BAD_PATCH = {
 UNDONE_S = 300  # the bad patch is undone by then
 
 
-def draw_relapse_story(seed: int) -> Story:
+def draw_second_outage_story(seed: int) -> Story:
     """Second problems and quiet hours take turns. The agent can be restarted at any time."""
-    chance, number = random.Random(f"{seed} relapse"), seed - RELAPSE_SEEDS.start
+    chance, number = random.Random(f"{seed} second outage"), seed - SECOND_OUTAGE_SEEDS.start
     second = SECOND_PROBLEMS[number % len(SECOND_PROBLEMS)]
     has_patch = second == "a failed turn"
     host = {
@@ -51,12 +54,12 @@ def draw_relapse_story(seed: int) -> Story:
         },
         *[BAD_PATCH] * has_patch,
         {
-            "do": "relapse after an end",
+            "do": "fail again after an end",
             "after": "time",
             "wait": UNDONE_S if has_patch else 40,
             "second": second,
             "fault": chance.choice(FAULTS),
-            "relapse": chance.choice(FAULTS),
+            "next_fault": chance.choice(FAULTS),
             "pause_s": chance.choice(PAUSES_S),
         },
     ]
@@ -88,8 +91,34 @@ def draw_story_after_ok(seed: int) -> Story:
         "wait": 40,
         "faults": chance.choices(FAULTS, k=3),
         "after_ok_s": AFTER_OK_S[number % len(AFTER_OK_S)],
-        "after_relapse_s": AFTER_RELAPSE_S[number % len(AFTER_RELAPSE_S)],
+        "after_second_s": AFTER_SECOND_S[number % len(AFTER_SECOND_S)],
         "webhook_fails": number % 3 == 0,
         "restart_s": chance.randrange(100, 900) * chance.randrange(2),
     }
     return Story(host, [receiver, outages])
+
+
+def draw_story_after_stalls(seed: int) -> Story:
+    """In every fourth story the outage lasts until its page is repeated."""
+    chance, number = random.Random(f"{seed} after stalls"), seed - AFTER_STALLS_SEEDS.start
+    host = {
+        "chain": LATE_JAIL,
+        "driver": chance.choice(tuple(HOST_DIMENSIONS["driver"])),
+        "others": chance.choice(("no", "yes")),
+        "pager": "for any story",
+    }
+    receiver = {
+        "do": "add a receiver",
+        "after": "time",
+        "wait": 0,
+        "rules": RULES[number // 4 % len(RULES)],
+        "quiet_minutes": 0,
+    }
+    outage = {
+        "do": "fail after stalls",
+        "after": "time",
+        "wait": 40,
+        "fault": FAULTS[number % len(FAULTS)],
+        "seconds": LONG_S if number % 4 == 3 else LATER_OUTAGE_S,
+    }
+    return Story(host, [receiver, outage])

@@ -1,5 +1,6 @@
-"""Steps for `last-word-true` and `misses-page`: an outage has relapses, and a second problem ends
-between them. The operator has a webhook next to his pager, and can have rules and quiet hours."""
+"""Steps for `last-word-true` and `misses-page`: outages follow each other or last long, and a second
+problem ends between them. The operator has a webhook next to his pager, and can have rules and
+quiet hours."""
 
 import asyncio
 import contextlib
@@ -26,16 +27,19 @@ RULES = (
     "all: all, node: command",
     "all: all, failed: command",
 )
-QUIET_MINUTES = (0, 9, 60)  # nine end in the relapse
+QUIET_MINUTES = (0, 9, 60)  # nine end in the second outage
 SECOND_PROBLEMS = ("a failed turn", "a failing receiver")
 FAULTS = ("frozen", "hangs", "signs nothing")
 PAUSES_S = (66, 90, 114, 150, 200)  # the window of missed blocks is 120 seconds
-OUTAGE_S, RELAPSE_S = 130, 240
+OUTAGE_S, LATER_OUTAGE_S = 130, 240
 ENDS_AFTER_S = 24  # the second problem, after the first outage
-AFTER_OK_S = (0, 20, 90, 420, 660)  # the last lets the next outage be a first one
-AFTER_RELAPSE_S = (60, 300, 540, 700)
+AFTER_OK_S = (0, 20, 90, 420, 660)
+AFTER_SECOND_S = (60, 300, 540, 700)
 WEBHOOK_FAILS_S = OUTAGE_S + 120  # until status has calmed down
-LAST_S = 700
+LAST_S = 240
+STALL_S, AWAKE_S, STALLS = 30, 9, 5
+SIGNS_S = 7 * BLOCK_S  # too short to end the alert about missed blocks
+LONG_S = 1980  # the page is repeated once
 
 
 async def serve_webhook(
@@ -88,8 +92,8 @@ async def fail_node(host: Host, fault: str, seconds: float) -> None:
     await (freeze_node(host, seconds) if fault == "frozen" else break_node(host, fault, seconds))
 
 
-async def relapse_after_end(
-    host: Host, second: str, fault: str, relapse: str, pause_s: float
+async def fail_again_after_end(
+    host: Host, second: str, fault: str, next_fault: str, pause_s: float
 ) -> None:
     """A failed turn is an earlier step's. A webhook that fails is reported through the pager."""
     failure = Period(now())
@@ -101,7 +105,7 @@ async def relapse_after_end(
     if second == "a failed turn":
         await host.type("stagger cancel")
     await asyncio.sleep(pause_s - ENDS_AFTER_S)
-    await fail_node(host, relapse, RELAPSE_S)
+    await fail_node(host, next_fault, LATER_OUTAGE_S)
 
 
 async def wait_for_ok(host: Host) -> None:
@@ -120,13 +124,12 @@ async def fail_three_times(
     host: Host,
     faults: list[str],
     after_ok_s: float,
-    after_relapse_s: float,
+    after_second_s: float,
     webhook_fails: bool,
     restart_s: float,
 ) -> None:
     """The second outage begins so long after status has said OK. A webhook that fails in it is a
-    second problem, which ends while the alert of the relapse is open. The agent is restarted
-    after `restart_s`, unless that is 0."""
+    second problem. The agent is restarted after `restart_s`, unless that is 0."""
     if restart_s:
         host.processes.start_task(restart_agent_later(host, restart_s))
     await fail_node(host, faults[0], OUTAGE_S)
@@ -135,6 +138,16 @@ async def fail_three_times(
     if webhook_fails:
         host.history.webhook_failures.append(Period(now(), now() + WEBHOOK_FAILS_S))
     await fail_node(host, faults[1], OUTAGE_S)
-    await asyncio.sleep(after_relapse_s)
-    await fail_node(host, faults[2], RELAPSE_S)
+    await asyncio.sleep(after_second_s)
+    await fail_node(host, faults[2], LATER_OUTAGE_S)
+    await asyncio.sleep(LAST_S)
+
+
+async def fail_after_stalls(host: Host, fault: str, seconds: float) -> None:
+    """Short stalls open the alert about missed blocks, and then an outage comes under it."""
+    for _ in range(STALLS):
+        await freeze_node(host, STALL_S)
+        await asyncio.sleep(AWAKE_S)
+    await asyncio.sleep(SIGNS_S)
+    await fail_node(host, fault, seconds)
     await asyncio.sleep(LAST_S)
