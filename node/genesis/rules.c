@@ -3,12 +3,18 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <jq.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "node/base/disk.h"
+#include "node/base/secret.h"
 #include "node/genesis/text.h"
 #include "proto/base/shown.h"
 
@@ -166,6 +172,14 @@ struct jq_error {
     char text[200];
 };
 
+/* The exit statuses of the process that runs jq. */
+enum jq_status { JQ_HAS_RESULT, JQ_HAS_ERROR, JQ_LACKS_MEMORY };
+
+[[noreturn]] static void exit_without_memory(void *)
+{
+    _exit(JQ_LACKS_MEMORY);
+}
+
 /* Keeps jq's first error message in the struct jq_error at `owner`, and frees `message`. */
 static void on_jq_error(void *owner, jv message)
 {
@@ -214,9 +228,12 @@ static char *take_jq_result(jq_state *jq, struct jq_error *error)
     }
     if (jv_is_valid(result)) {
         jv dumped = jv_dump_string(result, 0);
+        errno = 0;
         text = text_make_canonical(jv_string_value(dumped),
                                    (size_t)jv_string_length_bytes(jv_copy(dumped)));
         jv_free(dumped);
+        if (!text && errno == ENOMEM)
+            exit_without_memory(nullptr);
         return text;
     }
     if (jv_invalid_has_msg(jv_copy(result)))
@@ -227,15 +244,16 @@ static char *take_jq_result(jq_state *jq, struct jq_error *error)
 }
 
 /* Compiles a jq program and runs it on the JSON `text`. Returns the result, which the caller frees,
- * or NULL with any message in `error`. */
-static char *run_jq_program(const char *program, const char *text,
-                            const struct rules_variables *view, struct jq_error *error)
+ * or NULL with any message in `error`. It does not return if memory runs out. */
+static char *run_jq_here(const char *program, const char *text, const struct rules_variables *view,
+                         struct jq_error *error)
 {
     char *after = NULL;
     jq_state *jq = jq_init();
     *error->text = '\0';
     if (!jq)
-        return NULL;
+        exit_without_memory(nullptr);
+    jq_set_nomem_handler(jq, exit_without_memory, nullptr);
     jq_set_error_cb(jq, on_jq_error, error);
     if (jq_compile_args(jq, program, make_jq_arguments(view))) {
         jq_start(jq, jv_parse(text), 0);
@@ -243,6 +261,64 @@ static char *run_jq_program(const char *program, const char *text,
     }
     jq_teardown(&jq);
     return after;
+}
+
+/* Runs the program, writes its result or error to `answer`, and exits. If the host runs out of
+ * memory, the kernel is to end this process, and not the node. */
+[[noreturn]] static void answer_as_child(const char *program, const char *text,
+                                         const struct rules_variables *view, int answer)
+{
+    static const char first_to_go[] = "1000";
+    struct jq_error error;
+    int OPENED score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+    (void)!write(score, first_to_go, strlen(first_to_go));
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    const char *after = run_jq_here(program, text, view, &error);
+    const char *said = after ? after : error.text;
+    _exit(secret_show(answer, said, strlen(said)) && after ? JQ_HAS_RESULT : JQ_HAS_ERROR);
+}
+
+/* Returns the result of a child that has ended with this wait status, or NULL with any message in
+ * `error`. Takes what it has `said`. */
+static char *take_childs_answer(struct text *said, int status, struct jq_error *error)
+{
+    const int code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    if (code == JQ_HAS_RESULT && !said->failed)
+        return said->bytes;
+    if (code == JQ_LACKS_MEMORY || said->failed)
+        text_fit(error->text, sizeof error->text, "it has run out of memory");
+    else if (code == JQ_HAS_ERROR)
+        text_fit(error->text, sizeof error->text, "%s", said->bytes ? said->bytes : "");
+    else
+        text_fit(error->text, sizeof error->text,
+                 "signal %d has ended it, as when it runs out of memory or nests too deeply",
+                 WTERMSIG(status));
+    free(said->bytes);
+    return nullptr;
+}
+
+/* Does what run_jq_here() does in a child process, since libjq survives no lack of memory. */
+static char *run_jq_program(const char *program, const char *text,
+                            const struct rules_variables *view, struct jq_error *error)
+{
+    struct text said = {};
+    char piece[65536];
+    int ends[2] = {-1, -1}, status = 0;
+    *error->text = '\0';
+    (void)signal(SIGCHLD, SIG_DFL); /* if it is ignored, no status can be waited for */
+    const pid_t child = pipe2(ends, O_CLOEXEC) == 0 ? fork() : -1;
+    if (child == 0)
+        answer_as_child(program, text, view, ends[1]);
+    if (child < 0)
+        text_fit(error->text, sizeof error->text, "it cannot be run: %s", strerror(errno));
+    disk_close(&ends[1]);
+    int OPENED answer = ends[0];
+    if (child < 0)
+        return nullptr;
+    for (ssize_t got; (got = TEMP_FAILURE_RETRY(read(answer, piece, sizeof piece))) > 0;)
+        text_append_bytes(&said, piece, (size_t)got);
+    (void)TEMP_FAILURE_RETRY(waitpid(child, &status, 0));
+    return take_childs_answer(&said, status, error);
 }
 
 /* Joins the shared definitions and all rules of a module, or just the rule `only`, into one jq

@@ -12,6 +12,7 @@ import json
 import os
 import signal
 import subprocess
+from pathlib import Path
 from typing import Any
 
 from tests.support.cli_case import FAILED, SECONDS_MAX, STAGGER, WRONG, Case
@@ -652,6 +653,23 @@ class Update(Case):
             "genesis update export --example example --rules rules --out new --json"
         )
         self.assertIn("newcomers.jq is not used", done.err)
+
+    def test_a_rule_without_memory_leaves_nothing(self) -> None:
+        if b"__asan_init" in Path(STAGGER).read_bytes():
+            self.skipTest("a sanitizer needs more memory than the program")
+        self.update(make_old_export())
+        os.mkdir("rules")
+        limits = ["prlimit", f"--data={200 << 20}", f"--stack={8 << 20}", "--cpu=60", "--core=0"]
+        line = "genesis update export --example example --rules rules --out next --report said"
+        for rule in (".value = [range(1e9)]", ".value = (reduce range(5e5) as $i (0; [.]))"):
+            self.write("rules/newcomer.jq", rule)
+            before = os.listdir()
+            done = subprocess.run(
+                [*limits, STAGGER, *line.split()], capture_output=True, text=True, check=False
+            )
+            self.assertEqual(done.returncode, WRONG, done.stderr)
+            self.assertRegex(done.stderr, "newcomer.jq.*out of memory")
+            self.assertCountEqual(os.listdir(), before)
 
 
 class Rollback(Case):
