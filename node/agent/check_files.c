@@ -36,9 +36,9 @@
 #include "node/setup/shell_words.h"
 #include "node/setup/unit.h"
 #include "proto/base/input.h"
+#include "proto/base/node_config.h"
 #include "proto/base/shown.h"
 
-#define TOML_BYTES_MAX ((size_t)4 << 20)
 #define KEY_BYTES_MAX 65536
 #define TAIL_BYTES 256
 #define QUICK_FILES 100
@@ -596,11 +596,23 @@ static bool parse_toml_file(struct finding *finding, const char *path, enum resu
 {
     char error[INPUT_ERROR_MAX], word[SHELL_TEXT_MAX], *text;
     struct fault why;
+    struct stat about = {.st_mode = S_IFREG};
     size_t size;
     if (!disk_allows(path, F_OK) && errno == ENOENT)
         return false;
-    if (!input_file(path, TOML_BYTES_MAX, true, &text, &size, error)) {
-        finding_add(finding, RESULT_UNKNOWN, "not checked: %s: %s", text_brief(path).text, error);
+    if (stat(path, &about) == 0 && (size_t)about.st_size > NODE_CONFIG_BYTES_MAX) {
+        finding_add_for_recheck(finding, if_broken,
+                                "%s is larger than the %d MB that stagger reads, so its settings "
+                                "are not known; shorten it",
+                                shell_quote_word(path, word), NODE_CONFIG_MB_MAX);
+        return true;
+    }
+    if (!input_file(path, NODE_CONFIG_BYTES_MAX, true, &text, &size, error)) {
+        if (S_ISDIR(about.st_mode))
+            finding_add_for_recheck(finding, if_broken, "%s: %s", text_brief(path).text, error);
+        else
+            finding_add(finding, RESULT_UNKNOWN, "not checked: %s: %s", text_brief(path).text,
+                        error);
         return true;
     }
     const enum toml_verdict verdict = toml_judge_syntax(text, size, &why);

@@ -19,7 +19,6 @@
 #include "node/base/rights.h"
 
 #define ENDING ".toml"
-#define FILE_BYTES_MAX ((off_t)4 << 20)
 #define SHOWN_LINES 2 /* of each text */
 #define SHOWN_BYTES 60
 
@@ -70,7 +69,7 @@ char *config_read(const char *folder, const char *name)
     if (is_linked)
         file = openat(opened, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (file < 0 || !rights_may_copy(is_linked ? -1 : opened, file) || fstat(file, &about) != 0 ||
-        !S_ISREG(about.st_mode) || about.st_size > FILE_BYTES_MAX)
+        !S_ISREG(about.st_mode) || (size_t)about.st_size > NODE_CONFIG_BYTES_MAX)
         return NULL;
     char *text = calloc(1, (size_t)about.st_size + 1);
     assert(text);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "node/base/json_value.h"
@@ -20,6 +21,7 @@
 #include "node/setup/program.h"
 #include "node/setup/protect.h"
 #include "node/upgrade/versions.h"
+#include "proto/base/node_config.h"
 #include "proto/base/shown.h"
 
 #define FIRST_REGULAR_UID 1000
@@ -496,6 +498,21 @@ static void finish_setup(struct setup *setup, struct fault *fault)
         setup_print_result(setup);
 }
 
+/* Fails if the node's config.toml is too large to be read, since its address and its key's place
+ * would be taken for the usual ones. */
+static bool check_config_size(const struct setup *setup, struct fault *fault)
+{
+    char path[HOST_PATH_MAX], whole[HOST_PATH_MAX];
+    struct stat about;
+    if (!setup->node || !*setup->node->home)
+        return true;
+    text_fit(path, sizeof path, "%s/config/config.toml", setup->node->home);
+    host_resolve_path(&setup->host, path, whole);
+    return stat(whole, &about) != 0 || (size_t)about.st_size <= NODE_CONFIG_BYTES_MAX ||
+           fault_set(fault, "%s is larger than the %d MB that stagger reads; shorten it",
+                     text_brief(path).text, NODE_CONFIG_MB_MAX);
+}
+
 /* Finds the node, asks the questions, shows the configuration, writes and checks it unless this is
  * a dry run, and prints the result. */
 static bool run_setup_steps(struct setup *setup, struct fault *fault)
@@ -516,6 +533,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     }
     if (!choose_config_file(setup, fault) || !setup_follow_move(setup, fault) ||
         !setup_settle_unit(setup, fault))
+        return false;
+    if (!check_config_size(setup, fault))
         return false;
     probe_node_rpc(setup);
     setup_print_detected_node(setup);

@@ -18,10 +18,11 @@
 #include "node/genesis/text.h"
 #include "proto/base/encoding.h"
 #include "proto/base/input.h"
+#include "proto/base/node_config.h"
 #include "proto/base/shown.h"
 
 #define INIT_MS 300000
-#define CONFIG_MAX ((size_t)1 << 20)
+#define LOG_TAIL_MAX ((size_t)1 << 20)
 #define ADDRESS 20
 #define KEY 32
 
@@ -115,7 +116,7 @@ static bool override_settings(const char *home, const char *name, const struct s
 {
     char path[SCRATCH_MAX + 64], table[64] = "";
     snprintf(path, sizeof path, "%s/config/%s", home, name);
-    char *text = text_read_file(path, CONFIG_MAX, fault), *rest = text;
+    char *text = text_read_file(path, NODE_CONFIG_BYTES_MAX, fault), *rest = text;
     if (!text) /* with its own settings the node would listen on the real node's ports */
         return access(path, F_OK) != 0;
     FILE *file = fopen(path, "w");
@@ -200,12 +201,12 @@ bool trial_report_failure(const char *log, const char *otherwise, struct fault *
 {
     static const enum phrase marks[] = {PHRASE_PANIC, PHRASE_CONSENSUS_FAILURE,
                                         PHRASE_COMMAND_ERROR};
-    char module[40], field[64], *text = calloc(1, CONFIG_MAX + 1);
+    char module[40], field[64], *text = calloc(1, LOG_TAIL_MAX + 1);
     const char *message = NULL;
     int OPENED fd = input_open(log, 0);
-    off_t from = lseek(fd, 0, SEEK_END) - (off_t)CONFIG_MAX;
+    off_t from = lseek(fd, 0, SEEK_END) - (off_t)LOG_TAIL_MAX;
     assert(text);
-    (void)!pread(fd, text, CONFIG_MAX, from > 0 ? from : 0);
+    (void)!pread(fd, text, LOG_TAIL_MAX, from > 0 ? from : 0);
     for (size_t i = 0; !message && i < sizeof marks / sizeof *marks; i++)
         message = phrase_find(text, marks[i]);
     if (!message) /* a logger's level, which only its capitals tell from a word */

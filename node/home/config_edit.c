@@ -11,8 +11,8 @@
 #include "node/base/disk.h"
 #include "node/base/secret.h"
 #include "proto/base/input.h"
+#include "proto/base/node_config.h"
 
-#define BYTES_MAX ((size_t)1 << 20)
 #define DRAFT ".stagger-draft" /* appended to the file's name */
 
 bool config_file_read(const char *home, const char *name, struct config_file *file,
@@ -23,7 +23,7 @@ bool config_file_read(const char *home, const char *name, struct config_file *fi
     snprintf(path, sizeof path, "%s/config/%s", home, name);
     if (!realpath(path, file->path))
         return fault_set(fault, "%.200s: %s", path, strerror(errno));
-    return input_file(file->path, BYTES_MAX, true, &file->text, &file->size, error) ||
+    return input_file(file->path, NODE_CONFIG_BYTES_MAX, true, &file->text, &file->size, error) ||
            fault_set(fault, "%.200s: %s", file->path, error);
 }
 

@@ -25,6 +25,7 @@
 #include "node/base/rights.h"
 #include "node/runtime/runtime.h"
 #include "proto/base/fault.h"
+#include "proto/base/node_config.h"
 
 #define HOST_PATH_MAX 4096
 #define HOST_WORD_MAX 256
@@ -57,7 +58,7 @@ bool host_has_path(const struct host *host, const char *path);
 /* Returns whether systemd runs on this host. It never does in a --root tree. */
 bool host_has_systemd(const struct host *host);
 
-#define HOST_TEXT_MAX ((size_t)1 << 20)
+#define HOST_TEXT_MAX NODE_CONFIG_BYTES_MAX /* those are the largest files that it reads */
 
 /* Returns the text of a file of the host, to be freed. Returns NULL if it is missing or larger than
  * HOST_TEXT_MAX, or the user who controls the path cannot read it. */

@@ -8,7 +8,6 @@
 
 #include "proto/base/input.h"
 
-#define FILE_MAX ((size_t)1 << 20)
 #define PATH_ROOM 4096
 #define BLANKS " \t"
 
@@ -84,7 +83,7 @@ char *node_config_read_text(const char *path)
 {
     char error[INPUT_ERROR_MAX], *text;
     size_t size;
-    return input_text(path, FILE_MAX, true, &text, &size, error) ? text : NULL;
+    return input_text(path, NODE_CONFIG_BYTES_MAX, true, &text, &size, error) ? text : NULL;
 }
 
 bool node_config_copy_value(const char *text, const char *key, char value[NODE_CONFIG_VALUE_MAX])

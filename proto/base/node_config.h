@@ -12,8 +12,12 @@
 #define STAGGER_PROTO_NODE_CONFIG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 #define NODE_CONFIG_VALUE_MAX 4096
+/* A larger file is not read, so `setup`, `check` and the checks before a stop refuse it. */
+#define NODE_CONFIG_MB_MAX 4
+#define NODE_CONFIG_BYTES_MAX ((size_t)NODE_CONFIG_MB_MAX << 20)
 
 /* Reads a key of config.toml. Returns false if the file or key is missing or the value is empty. */
 bool node_config_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX]);

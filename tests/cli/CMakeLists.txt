@@ -85,6 +85,7 @@ stagger_pytest(test_released command 300 test_released.py EXCEPT GoingOn Situati
 stagger_pytest(released_situations long 1800 test_released.py ONLY Situations PROPERTIES ${network})
 stagger_pytest(released_goes_on long 900 test_released.py ONLY GoingOn Consumer PROPERTIES ${devnet_ports})
 stagger_pytest(test_check run 900 test_check.py)
+stagger_pytest(test_big_settings command 300 test_big_settings.py)
 stagger_pytest(test_check_files command 300 test_check_files.py)
 set_property(TEST test_check_files APPEND PROPERTY ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=string_append::detect_leaks=0")
 stagger_pytest(test_check_remedies long 900 test_check_remedies.py ON_CLOCK)
