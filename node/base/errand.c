@@ -13,7 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/inotify.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "node/base/argv.h"
@@ -40,6 +42,7 @@ struct errand {
     pid_t pid;
     int process, output, news; /* news: inotify, -1 without */
     int news_watch;
+    bool is_in_memory; /* the output, since its file cannot be written */
     bool waiting; /* for the errand that was left behind */
     bool late;
     bool cancelled; /* it is late by errand_end(), not by its time */
@@ -93,6 +96,11 @@ static void keep_end_of_output(struct errand *errand)
 {
     RIGHTS_OF(errand->files_user);
     static char end[BACKLOG_MAX];
+    if (errand->is_in_memory) { /* its only descriptor appends, so nothing can be moved */
+        const off_t unwanted = lseek(errand->output, 0, SEEK_END) - BACKLOG_MAX;
+        (void)!fallocate(errand->output, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, unwanted);
+        return;
+    }
     int OPENED fd = open(errand->config.output, O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END), from = 0;
     for (int i = 0; i < CUT_TRIES && size > from + BACKLOG_MAX; i++) {
@@ -150,20 +158,43 @@ static int on_news(zloop_t *loop, zmq_pollitem_t *item, void *argument)
     return 0;
 }
 
+static bool has_room(int file)
+{
+    struct statvfs disk;
+    return fstatvfs(file, &disk) != 0 || disk.f_blocks == 0 ||
+           (geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize >= BACKLOG_MAX;
+}
+
+/* Opens the output for us to read, and returns a descriptor for the command to write, or -1. */
+static int open_output(struct errand *errand)
+{
+    RIGHTS_OF(errand->files_user);
+    int file = spawn_output(errand->config.output, ERRAND_OUTPUT_MAX, nullptr);
+    if (file >= 0 && has_room(file))
+        errand->output = open(errand->config.output, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (errand->output >= 0)
+        return file;
+    disk_close(&file);
+    errand->is_in_memory = true;
+    errand->output = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    (void)fcntl(errand->output, F_SETFL, O_APPEND);
+    return fcntl(errand->output, F_DUPFD_CLOEXEC, 0);
+}
+
 /* Opened before the command runs, so that nothing of it is missed. Without inotify (there are few for each user) the
  * lines come at the end. */
-static bool output_open(struct errand *errand, struct fault *fault)
+static void watch_output(struct errand *errand)
 {
     RIGHTS_OF(errand->files_user);
     struct stat about;
-    const char *path = errand->config.output;
-    errand->output = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (errand->output < 0 || fstat(errand->output, &about) != 0)
-        return fault_set(fault, "%.200s: cannot be read: %s", path, strerror(errno));
-    errand->read_to = about.st_size;
-    bool awaited = errand->config.line || errand->config.last;
+    char own[32];
+    const char *path = errand->is_in_memory
+                           ? text_fit(own, sizeof own, "/proc/self/fd/%d", errand->output)
+                           : errand->config.output;
+    errand->read_to = fstat(errand->output, &about) == 0 ? about.st_size : 0;
+    bool awaited = errand->config.line || errand->config.last || errand->is_in_memory;
     if (!awaited)
-        return true;
+        return;
     errand->news = spare_news >= 0 ? spare_news : inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     spare_news = -1;
     errand->news_watch = inotify_add_watch(errand->news, path, IN_MODIFY);
@@ -173,7 +204,6 @@ static bool output_open(struct errand *errand, struct fault *fault)
         (void)close(errand->news);
         errand->news = -1;
     }
-    return true;
 }
 
 /* --- the end --- */
@@ -205,6 +235,8 @@ static void errand_free(struct errand *errand)
 {
     watch_end(errand, &errand->process);
     release_news(errand);
+    if (errand->is_in_memory) /* a node that it has left in the background must not fill the memory */
+        (void)fcntl(errand->output, F_ADD_SEALS, F_SEAL_GROW);
     if (errand->output >= 0)
         (void)close(errand->output);
     wake_destroy(&errand->deadline);
@@ -278,22 +310,17 @@ static bool mark_write(void *owner, const struct identity *identity)
         return true;
     RIGHTS_OF(errand->files_user);
     int OPENED fd = open(errand->config.mark, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    return fd >= 0 && identity_write(identity, fd);
-}
-
-static int open_output_for_child(const struct errand *errand, struct fault *fault)
-{
-    RIGHTS_OF(errand->files_user);
-    return spawn_output(errand->config.output, ERRAND_OUTPUT_MAX, fault);
+    return (fd >= 0 && identity_write(identity, fd)) || errand->config.is_mark_optional;
 }
 
 /* Starts the command itself. */
 static bool begin(struct errand *errand, struct fault *fault)
 {
     struct identity identity;
-    int OPENED output = open_output_for_child(errand, fault);
+    int OPENED output = open_output(errand);
     if (output < 0)
-        return false;
+        return fault_set(fault, "no more descriptors: %s", strerror(errno));
+    watch_output(errand);
     const struct rights_owner root = {.uid = 0};
     RIGHTS_OF(errand->config.as_agent ? rights_find_runner(errand->config.argv, root)
                                       : rights_find_present());
@@ -305,13 +332,12 @@ static bool begin(struct errand *errand, struct fault *fault)
                           .tied = errand->config.tied,
                           .named = mark_write,
                           .owner = errand};
-    bool good = output_open(errand, fault);
-    int process = good && environment ? spawn_run(&spawn, &identity) : -1;
+    int process = environment ? spawn_run(&spawn, &identity) : -1;
     int wrong = environment ? errno : ENOMEM;
     free(environment);
     if (process < 0)
-        return good && fault_set(fault, "%.200s: cannot be run: %s", errand->config.argv[0],
-                                 strerror(wrong));
+        return fault_set(fault, "%.200s: cannot be run: %s", errand->config.argv[0],
+                         strerror(wrong));
     errand->pid = identity.pid;
     wake_set_without_stalls(errand->deadline, errand->config.timeout_ms);
     return watch(errand, process) || fault_set(fault, "out of memory");

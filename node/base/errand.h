@@ -9,6 +9,7 @@
  *
  * The output goes to a file, and lines are read from there, for two reasons: a command that outlives us is not ended by a
  * pipe without a reader, and neither is the node that a `start` command leaves in the background.
+ * If that file cannot be written, one in memory stands in until the errand ends: no command fails for the lack of its log.
  *
  * The mark is a file that tells who runs. When we die in the middle of an errand, the next one with that mark first
  * waits for the one that was left behind, and ends it when it exceeds the time. So two of them never run at once.
@@ -55,6 +56,7 @@ struct errand_config {
     const char *dir;    /* of the next two; copied, as they are. NULL: they are whole paths */
     const char *output; /* the file */
     const char *mark;   /* NULL: none */
+    bool is_mark_optional; /* it also runs if the mark cannot be written */
     const int *held;    /* a descriptor that it gets as its number 3, or NULL; not with a mark */
     bool tied;          /* it does not outlive us: SIGTERM, however we end */
     /* It has the rights that the agent was started with, and not those of the node's user: it is a command of the operator's, a driver's

@@ -14,9 +14,9 @@ static const char *const *const wordings[PHRASE_COUNT] = {
     [PHRASE_DISK_FULL] = ANY_OF("no space left on device", "disk quota exceeded"),
     [PHRASE_QUOTA_EXCEEDED] = ANY_OF("quota exceeded"),
     [PHRASE_ADDRESS_IN_USE] = ANY_OF("address already in use"),
-    [PHRASE_HOST_LACKS] =
-        ANY_OF("cannot allocate memory", "out of memory", "too many open files",
-               "resource temporarily unavailable", "fatal error: newosproc", "permission denied"),
+    [PHRASE_HOST_LACKS] = ANY_OF("cannot allocate memory", "out of memory", "too many open files",
+                                 "resource temporarily unavailable", "fatal error: newosproc",
+                                 "permission denied", "read-only file system"),
     [PHRASE_CANNOT_LOAD] =
         ANY_OF("exec format error", "version `GLIBC_", "error while loading shared libraries",
                "missing dynamic library?", "Failed at step EXEC ", "SIGILL: illegal instruction"),

@@ -40,6 +40,7 @@ struct daemon {
     bool must_die;    /* whoever holds the lock gets no grace */
     struct wake *due; /* SIGKILL, or another look for who holds the lock */
     struct node_output *output;
+    struct fault log_fault; /* of the latest start */
     char text[DAEMON_TEXT_MAX]; /* how it has ended */
     int end_signal;             /* that has ended it, or 0 */
 };
@@ -200,6 +201,11 @@ struct node_words daemon_find_last_words(const struct daemon *daemon)
                                    daemon->end_signal == SIGKILL ? ERROR_KILLED : ERROR_UNKNOWN};
 }
 
+const char *daemon_explain_lost_output(const struct daemon *daemon)
+{
+    return daemon->log_fault.text;
+}
+
 /* --- life --- */
 
 /* Takes over whoever runs. */
@@ -272,9 +278,10 @@ static bool start_locked(struct daemon *daemon, char *const *argv, char *const *
                          struct fault *fault)
 {
     struct identity identity;
-    int OPENED output = node_output_open(daemon->output, fault);
+    *daemon->log_fault.text = '\0';
+    int OPENED output = node_output_open(daemon->output, &daemon->log_fault);
     if (output < 0)
-        return false;
+        return fault_set(fault, "%s", daemon->log_fault.text);
 
     char **environment = spawn_environment(extra);
     struct spawn spawn = {.argv = argv,

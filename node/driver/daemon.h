@@ -62,6 +62,9 @@ void daemon_stop_waiting(struct daemon *daemon);
 /* Returns the words that say why it has ended. They have no quotation if a signal has ended it. */
 struct node_words daemon_find_last_words(const struct daemon *daemon);
 
+/* Returns why the output of its latest start goes to no log, or "" if it does. */
+const char *daemon_explain_lost_output(const struct daemon *daemon);
+
 /* Returns the process of the node that an agent has started in this home, which can be NULL; 0 if none runs. */
 int daemon_find(const char *home);
 

@@ -18,6 +18,7 @@
 #include "node/runtime/runtime.h"
 #include "node/base/rights.h"
 #include "node/base/file.h"
+#include "proto/base/shown.h"
 
 #define TAIL_BYTES ((int64_t)256 << 10)
 #define TAIL_LINES "1000"
@@ -182,8 +183,11 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
                                          .owner = log,
                                          .done = on_journal_read};
     struct fault unused;
+    char path[PATH_MAX];
     (void)!file_remove(log->dir, name_journal_output(log));
-    log->errand = errand_run(&config, &unused);
+    text_fit(path, sizeof path, "%s/%s", log->dir, name_journal_output(log));
+    /* A file that cannot be removed has the lines of an earlier search. */
+    log->errand = disk_allows(path, F_OK) ? nullptr : errand_run(&config, &unused);
     log->has_failed |= !log->errand;
 }
 

@@ -39,9 +39,10 @@ struct node_output {
     int writes;               /* inotify; -1 without, and then only the timer checks */
     struct rights_owner user; /* of the agent's folder */
     bool forwards;
-    int64_t sent;  /* the offset up to which lines are forwarded */
-    int64_t begun; /* where the output of the latest start begins */
-    int64_t size;  /* at the latest check */
+    bool is_dropped; /* the output of the latest start, so the file has only older lines */
+    int64_t sent;    /* the offset up to which lines are forwarded */
+    int64_t begun;   /* where the output of the latest start begins */
+    int64_t size;    /* at the latest check */
     int64_t watched_until_ms;
 };
 
@@ -186,12 +187,13 @@ int node_output_open(struct node_output *output, struct fault *fault)
     RIGHTS_OF(output->user);
     forward_and_trim_log(output);
     int file = spawn_output(output->path, START_MAX, fault);
+    output->is_dropped = file < 0;
     output->begun = file < 0 ? 0 : lseek(file, 0, SEEK_END);
     if (file >= 0 && output->begun < output->sent)
         save_sent_offset(output, 0);
     output->watched_until_ms = zclock_mono() + CLOSE_WATCH_MS;
     wake_set(output->check, 0); /* it can be a new file, which is not watched yet */
-    return file;
+    return file >= 0 ? file : open("/dev/null", O_WRONLY | O_CLOEXEC);
 }
 
 static struct node_words find_last_words(const struct node_output *output)
@@ -204,7 +206,7 @@ static struct node_words find_last_words(const struct node_output *output)
 struct node_words node_output_find_last_words(struct node_output *output)
 {
     forward_and_trim_log(output); /* the node's last lines come before the agent's about its exit */
-    return find_last_words(output);
+    return output->is_dropped ? (struct node_words){} : find_last_words(output);
 }
 
 static void locate_log(struct node_output *output, const char *dir)

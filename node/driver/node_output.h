@@ -23,7 +23,9 @@ struct node_output *node_output_create(zloop_t *loop, const char *dir);
 void node_output_destroy(struct node_output **output);
 
 /* Opens node.log as the output of a node that is about to start, after moving a long one to
- * node.log.1. Records where this start's output begins. Returns -1 with a fault. */
+ * node.log.1. Records where this start's output begins. If the file cannot be written, it sets the
+ * fault and opens /dev/null, since a node without a log is better than none. Returns -1 if that
+ * fails too. */
 int node_output_open(struct node_output *output, struct fault *fault);
 
 /* Returns the words that say best why the node that was started last has exited. */

@@ -19,7 +19,9 @@
 #include "node/runtime/runtime.h"
 #include "proto/base/input.h"
 #include "node/runtime/start_gate.h"
+#include "proto/base/shown.h"
 
+#define WITHOUT_LOG ", without a log: "
 #define STAY_MS 1000       /* what ends sooner after its start has not started */
 #define DOUBTS 5           /* of these, and `pre-upgrade` may be a node that was started */
 #define PAUSE_MAX_MS 60000 /* between two tries of a node that ends again and again */
@@ -148,8 +150,9 @@ static void tell_last_words(struct process *process, struct node_words words)
 
 static void say_runs(struct process *process)
 {
-    runtime_changed(process->runtime, "%s runs (pid %d)", process->tree.name,
-                    daemon_pid(process->daemon));
+    const char *lost = daemon_explain_lost_output(process->daemon);
+    runtime_changed(process->runtime, "%s runs (pid %d)%s%s", process->tree.name,
+                    daemon_pid(process->daemon), *lost ? WITHOUT_LOG : "", lost);
 }
 
 /* After it ended by itself, or could not be started. */
@@ -416,7 +419,9 @@ static void on_ended(void *owner, const char *text)
     char why[RUNTIME_TEXT_MAX];
     struct node_words words = daemon_find_last_words(process->daemon);
     quote_shorten_program_paths(words.quote, process->tree.name);
-    snprintf(why, sizeof why, "%s %.100s", process->tree.name, text);
+    const char *lost = daemon_explain_lost_output(process->daemon);
+    text_fit(why, sizeof why, "%s %.100s%s%s", process->tree.name, text, *lost ? WITHOUT_LOG : "",
+             lost);
     if (process->doing == DOING_STOP) {
         process->ended_ms = zclock_mono();
         runtime_changed(process->runtime, "%s %.100s", process->tree.name, text);

@@ -139,6 +139,7 @@ static struct errand *start_run(struct run *run, char **words, const struct runt
         .dir = runtime->dir,
         .output = "commands.log",
         .mark = run == runtime->runs ? "command.pid" : NULL,
+        .is_mark_optional = true, /* a node must also start while agent.dir is read-only */
         .as_agent = true,
         .owner = run,
         .line = job ? on_run_line : NULL,

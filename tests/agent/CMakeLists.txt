@@ -42,6 +42,8 @@ if(NOT STAGGER_SANITIZE AND NOT STAGGER_FUZZ AND NOT STAGGER_PORTABLE AND NOT ST
 endif()
 stagger_pytest(test_stopped long 600 test_stopped.py ON_CLOCK)
 stagger_pytest(test_full_disk long 600 test_full_disk.py ON_CLOCK)
+stagger_pytest(test_lost_logs long 600 test_lost_logs.py ON_CLOCK)
+stagger_pytest(test_masked_words long 300 test_masked_words.py ON_CLOCK)
 stagger_pytest(test_boot_pause long 900 test_boot_pause.py ON_CLOCK)
 stagger_pytest(test_node_exits long 600 test_node_exits.py ON_CLOCK)
 stagger_pytest(test_hints long 600 test_hints.py ON_CLOCK)

@@ -193,6 +193,7 @@ class WithLastRelease(RollingNetwork):
         self.wait_for_failures(failing)
         self.confirm([held])
         self.assertEqual(self.wait_for_hold(held)["names"][0]["count"], 2)
+        self.assertNotIn(QUOTED, json.dumps(held.status()))
         for agent in self.older:
             self.assertEqual(agent.status()["gossip"]["heard"], self.count)
         self.schedule("--name", "fixed", self.publish(GOOD), *ROLLING, ahead_s=3000)

@@ -289,14 +289,23 @@ static void test_cannot_start(void **state)
     assert_null(begin(world, NULL, nowhere, &fault));
     assert_string_equal(fault.text, "/no/such/thing: cannot be run: No such file or directory");
     assert_null(begin(world, NULL, unknown, &fault));
-    (void)unlink(world->output);
-    assert_int_equal(mkdir(world->output, 0700), 0);
-    assert_null(begin(world, NULL, (char *[]){"true", NULL}, &fault));
-    assert_non_null(strstr(fault.text, "/output: cannot be written: Is a directory"));
-    assert_int_equal(rmdir(world->output), 0);
+    (void)unlink(world->mark);
+    assert_int_equal(mkdir(world->mark, 0700), 0);
+    assert_null(begin(world, NULL, (char *[]){"true", NULL}, &fault)); /* it is not optional */
+    assert_int_equal(rmdir(world->mark), 0);
     assert_non_null(begin(world, NULL, (char *[]){"true", NULL}, &fault));
     turn(world, 0);
     assert_true(world->ok);
+}
+
+static void test_lines_come_without_a_log(void **state)
+{
+    struct world *world = *state;
+    assert_int_equal(mkdir(world->output, 0700), 0);
+    run(world, (char *[]){"STAGGER_TEST=said", nullptr}, "variable", "STAGGER_TEST");
+    assert_true(world->ok);
+    assert_string_equal(world->lines[0], "STAGGER_TEST=said");
+    assert_int_equal(rmdir(world->output), 0);
 }
 
 static void test_cancel(void **state)
@@ -559,6 +568,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(test_surroundings, setup, teardown),
         cmocka_unit_test_setup_teardown(test_environment, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cannot_start, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_lines_come_without_a_log, setup, teardown),
         cmocka_unit_test_setup_teardown(test_cancel, setup, teardown),
         cmocka_unit_test_setup_teardown(test_ended_early_is_no_timeout, setup, teardown),
         cmocka_unit_test_setup_teardown(test_leave, setup, teardown),
