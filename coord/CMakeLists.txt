@@ -19,7 +19,6 @@ add_library(stagger_coord STATIC
     incident.c
     jail_clock.c
     key.c
-    key_check.c
     key_history.c
     life.c
     lots.c
@@ -67,6 +66,7 @@ add_library(stagger_coord STATIC
     vitals_stage.c
     way_out.c
     wake.c
+    witness.c
     work.c
 )
 add_library(stagger::coord ALIAS stagger_coord)

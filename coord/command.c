@@ -278,6 +278,34 @@ static enum coord_reason cancel(struct step *s)
     return REASON_NONE;
 }
 
+/* Continues a maintenance in place of the start that was to end it. Nothing is stopped, so that needs
+ * no turn. An installation is finished first, and a transaction awaited. */
+static enum coord_reason continue_maintenance(struct step *s, int64_t expected_ms)
+{
+    struct coord *c = s->c;
+    struct coord_memory *m = &c->memory;
+    const bool is_leaving = m->state >= COORD_PAUSING && m->state <= COORD_LEFT;
+    const bool is_changing = m->step == STEP_STOP || m->step == STEP_REINIT;
+    const bool answers = c->node.known && c->node.reachable;
+    if (is_leaving || is_changing || turn_in_flight(s) || answers)
+        return REASON_BUSY;
+    if (m->errand == ERRAND_REBOOT)
+        m->later_ms = m->expected_ms + 1;
+    m->errand = ERRAND_MAINTENANCE;
+    m->expected_ms = expected_ms < 0 || expected_ms > EXPECTED_MS_MAX ? 0 : expected_ms;
+    m->attempts = 0;
+    turn_forget_flight(s);
+    step_runtime_over(s);
+    if (coord_between_turns(m->state)) {
+        m->pause = m->entered = HEIGHT_NONE; /* they were those of an earlier turn */
+        if (m->state != COORD_IDLE)
+            step_move(s, COORD_IDLE);
+    }
+    if (m->state != COORD_OFFLINE)
+        step_move(s, COORD_OFFLINE);
+    return REASON_NONE;
+}
+
 enum coord_reason command_take(struct step *s, enum coord_command command, int64_t expected_ms)
 {
     struct coord_memory *m = &s->c->memory;
@@ -304,6 +332,8 @@ enum coord_reason command_take(struct step *s, enum coord_command command, int64
         return REASON_NONE;
     case COMMAND_CANCEL:
         return cancel(s);
+    case COMMAND_STAY_DOWN:
+        return continue_maintenance(s, expected_ms);
     case COMMAND_COUNT:
         break;
     }

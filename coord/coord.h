@@ -231,6 +231,8 @@ enum coord_command {
     COMMAND_UNFREEZE,
     COMMAND_CANCEL,       /* calls off what has not begun */
     COMMAND_FORCE_REBOOT, /* COMMAND_REBOOT without a permit, refused as COMMAND_FORCE is */
+    /* Takes back the end of a maintenance whose node has not been started (witness.h); expected_ms. */
+    COMMAND_STAY_DOWN,
     COMMAND_COUNT,
 };
 

@@ -133,6 +133,7 @@ static const char *const command_names[COMMAND_COUNT] = {
     [COMMAND_UNFREEZE] = "unfreeze",
     [COMMAND_CANCEL] = "cancel",
     [COMMAND_FORCE_REBOOT] = "reboot --now",
+    [COMMAND_STAY_DOWN] = "continue the maintenance",
 };
 
 const char *coord_reason_code(enum coord_reason reason)

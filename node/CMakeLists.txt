@@ -370,9 +370,9 @@ add_library(stagger_node STATIC
     guard/estimate.c
     guard/guard.c
     guard/key.c
-    guard/key_blind.c
-    guard/key_check.c
-    guard/key_listen.c
+    guard/key_leftover.c
+    guard/key_probe.c
+    guard/witness.c
     guard/key_note.c
     guard/key_process.c
     guard/key_reading.c
@@ -410,7 +410,7 @@ add_library(stagger_node STATIC
     home/owner.c
     home/places.c
     home/root_command.c
-    home/signer_check.c
+    home/left_lines.c
     home/signing_state.c
     home/toml_syntax.c
     home/upgrade_info.c

@@ -166,6 +166,7 @@ static void judge_facts(struct agent *agent)
 {
     struct fault fault;
     agent_resume_key_releases(agent);
+    agent_continue_maintenance(agent);
     boot_pause_poll(agent);
     precheck_poll(agent);
     if (!agent->group) /* a group does this after each look at its members */

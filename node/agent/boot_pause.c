@@ -7,7 +7,6 @@
 #include "node/base/identity.h"
 #include "node/base/json_value.h"
 #include "node/base/packages.h"
-#include "node/guard/guard.h"
 
 #define PROVISIONAL "provisional" /* in the journal, in place of a boot's id */
 #define COMMAND_HAS_ENDED "the pause until the boot is over, since its command has not succeeded"
@@ -97,8 +96,6 @@ void boot_pause_end_if_over(struct agent *agent)
     if (!*agent->turn.until_boot || !*boot || strcmp(boot, agent->turn.until_boot) == 0)
         return;
     bool was_provisional = strcmp(agent->turn.until_boot, PROVISIONAL) == 0;
-    if (agent_is_in_maintenance(agent))
-        guard_follow_maintenance(agent); /* no agent has seen how long the host was down */
     *agent->turn.until_boot = '\0';
     if (agent->core.memory.errand == ERRAND_MAINTENANCE) {
         if (was_provisional)

@@ -221,10 +221,12 @@ json_t *agent_refuse_while_key_is_held(const struct agent *agent,
 bool agent_waits_for_quiet_key(const struct agent *agent, bool is_forced, struct instant since);
 /* Returns whether the node's start is all that a release needs, so that the core need not hear of it. */
 bool agent_is_release_enough(const struct agent *agent);
-/* Lets the node start again. With force, it does not look for a spare either. */
-void agent_release_key(struct agent *agent, bool is_forced);
-/* Sends one alert if the node is being started, and nothing can look for a spare. */
-void agent_report_unchecked_start(struct agent *agent);
+/* Lets the node start again, if its key has kept it down. */
+void agent_release_key(struct agent *agent);
+/* Tells the wait for a witness (node/guard/witness.h) of a typed command that was accepted. */
+void agent_tell_witness_wait(struct agent *agent, const struct agent_request *request);
+/* Continues the maintenance if its end has got no evidence. Call it each second. */
+void agent_continue_maintenance(struct agent *agent);
 
 /* --- operator.c --- */
 

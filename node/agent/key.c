@@ -1,13 +1,13 @@
 /* Lets the operator release a node whose key has signed elsewhere (coord/key.h). The owner ends
- * such a node, and the start gate keeps it down. Only `unpause` releases it. Also tells him of
- * a start at which nothing looks for a spare. */
+ * such a node, and the start gate keeps it down. Only `unpause` releases it. Also carries out
+ * what the wait for a witness needs of the core (node/guard/witness.h). */
+#include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
 #include "node/base/json_value.h"
 #include "node/guard/guard.h"
-#include "node/notify/open_alerts.h"
-#include "node/notify/queue.h"
+#include "node/guard/witness.h"
 
 #define CODE "signs-elsewhere"
 
@@ -18,10 +18,8 @@ static bool is_key_held(const struct agent *agent)
 
 bool agent_is_key_release(const struct agent *agent, const struct agent_request *request)
 {
-    bool waives_check = agent_request_vouches_for_key(request) && guard_owes_key_check(agent) &&
-                        agent_hears_commands(agent);
-    return (is_key_held(agent) || waives_check) && request->question == ASK_UNPAUSE &&
-           !request->keeps_key;
+    return (is_key_held(agent) || guard_awaits_witness(agent)) &&
+           request->question == ASK_UNPAUSE && !request->keeps_key;
 }
 
 json_t *agent_refuse_while_key_is_held(const struct agent *agent,
@@ -77,32 +75,46 @@ bool agent_is_release_enough(const struct agent *agent)
 
 /* A start that waits at the gate, as after a boot, becomes the operator's restart too, so that his
  * command can wait for its outcome. */
-void agent_release_key(struct agent *agent, bool is_forced)
+void agent_release_key(struct agent *agent)
 {
     bool is_free = agent->node.step == STEP_NONE || agent->node.step == STEP_START;
     bool can_start = agent->runtime && runtime_traits(agent->runtime)->starts && is_free &&
                      !agent_upgrade_has_node(agent);
     bool runs = agent->vitals.run.answers || guard_is_node_seen_running(agent);
-    if (is_key_held(agent))
-        guard_release_key(agent);
-    if (is_forced)
-        guard_end_key_check(agent);
+    if (!is_key_held(agent))
+        return;
+    guard_release_key(agent);
     agent_say(agent, LEVEL_UNUSUAL,
               "the operator has confirmed that the key no longer signs elsewhere");
     if (can_start && agent_node_is_wanted(agent) && !runs)
         restart_node(agent);
 }
 
-void agent_report_unchecked_start(struct agent *agent)
+void agent_tell_witness_wait(struct agent *agent, const struct agent_request *request)
 {
-    struct fault why;
-    if (agent->guard.key.check.is_trouble_told || !guard_would_start_unchecked(agent, &why))
+    if (agent_request_vouches_for_key(request))
+        guard_take_witness_event(agent, WITNESS_ON_WORD);
+    else if (request->question == ASK_UNPAUSE)
+        guard_take_witness_event(agent, WITNESS_ON_UNPAUSE);
+    else if (request->question == ASK_PAUSE && !request->until_boot)
+        guard_take_witness_event(agent, WITNESS_ON_PAUSE);
+    if (request->question == ASK_UNPAUSE && agent->runtime)
+        runtime_ask_gate_again(agent->runtime);
+}
+
+/* A rollback that changes the node's files is finished first, up to its start. */
+void agent_continue_maintenance(struct agent *agent)
+{
+    if (guard_get_witness_stage(agent) != WITNESS_ENDED || !agent_hears_commands(agent))
         return;
-    agent->guard.key.check.is_trouble_told = true;
-    struct problem problem = problem_make_because(PROBLEM_SPARE_UNCHECKED, why.text);
-    problem_advise(&problem, advice_say("if you have started a spare, stop it now"));
-    agent_say(agent, LEVEL_UNUSUAL, "%s", problem_describe(problem).text);
-    if (agent->messages)
-        message_queue_report_event(agent->messages, agent->open_alerts->origin.moniker,
-                                   agent->open_alerts->origin.chain_id, &problem);
+    const bool is_at_work = agent->node.step != STEP_NONE && !runtime_waits_at_gate(agent->runtime);
+    if (is_at_work || agent_rehearse(agent, COMMAND_STAY_DOWN) != REASON_NONE)
+        return;
+    struct coord_event event = {.kind = EVENT_OPERATOR};
+    event.operator.command = COMMAND_STAY_DOWN;
+    event.operator.expected_ms = agent->core.memory.expected_ms;
+    agent_say(agent, LEVEL_UNUSUAL, "the node is not started, and its maintenance continues: %s",
+              guard_explain_ended_request(agent));
+    boot_pause_take_request(agent, false, false);
+    agent_event(agent, &event);
 }

@@ -4,7 +4,6 @@
 #include "coord/vitals_judge.h"
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
-#include "node/guard/key_listen.h"
 #include "node/guard/stopped.h"
 #include "node/vitals/writer.h"
 
@@ -266,8 +265,5 @@ struct coord_node agent_derive_node_state(struct agent *agent)
                        is_start_in_vain(agent, seen) || is_maintenance_a_repair(agent);
         facts.patience = choose_patience(agent);
     }
-    struct coord_node node = vitals_describe_for_core(&agent->vitals, facts);
-    /* The signatures in the blocks of a node that only listens are a spare's, and end no turn. */
-    node.catching_up |= node.reachable && key_is_node_listening(agent);
-    return node;
+    return vitals_describe_for_core(&agent->vitals, facts);
 }

@@ -19,6 +19,7 @@
 #include "node/upgrade/turn_refusal.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/state/permit.h"
 #include "node/status/extension.h"
 #include "node/status/planned.h"
@@ -80,19 +81,6 @@ static bool ends_with_boot(const struct agent *agent, const struct agent_request
     return request->until_boot && !is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT);
 }
 
-/* Returns whether a validator's node is down, and neither blocks nor its own check can show whether
- * a spare signs. */
-static bool is_spare_unchecked(const struct agent *agent)
-{
-    if (!agent->guard.key.is_local || agent_is_follower(agent) || agent->vitals.run.answers)
-        return false;
-    if (guard_will_node_check_key(agent))
-        return false;
-    const struct key_sight sight = guard_get_key_sight(agent);
-    return !sight.has_sources || !(sight.has_answer || sight.is_unasked || sight.is_answer_due) ||
-           vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED;
-}
-
 /* What the operator should know of a command that is obeyed; NULL: nothing. */
 static const char *note_of(const struct agent *agent, const struct agent_request *request,
                            char text[FAULT_MAX])
@@ -102,14 +90,12 @@ static const char *note_of(const struct agent *agent, const struct agent_request
     const char *target = reboot && agent->runtime ? runtime_target(agent->runtime) : "";
     if (agent->core.store_broken)
         return coord_reason_sentence(REASON_STORE);
-    struct fault why;
-    if (request->question == ASK_UNPAUSE && guard_would_start_unchecked(agent, &why))
-        return text_fit(text, FAULT_MAX, "%.300s: if you have started one, it must be off",
-                        why.text);
-    if (request->question == ASK_UNPAUSE && !agent_request_vouches_for_key(request) &&
-        is_spare_unchecked(agent))
-        return "not checked whether a spare signs, as no node of chain.others shows new blocks: "
-               "if you have started one, it must be off";
+    const char *lack = guard_awaits_witness(agent) ? guard_explain_missing_evidence(agent) : NULL;
+    if (lack && !agent_request_vouches_for_key(request))
+        return text_fit(text, FAULT_MAX,
+                        "the start waits up to two minutes for evidence that no spare signs: %s. "
+                        "Only if none runs, `stagger unpause --force` starts the node",
+                        lack);
     if (request->until_boot && is_covered(agent, ROUTINE_PAUSE_UNTIL_BOOT))
         return "the node is stopped for an earlier maintenance, which the boot does not end: `stagger unpause` does";
     if (*target && runtime_traits(agent->runtime)->runs_commands &&
@@ -649,9 +635,14 @@ static json_t *release_key(struct agent *agent, struct control_client *client,
         refusal = agent_refusal(agent, request);
     if (refusal)
         return refusal;
-    agent_release_key(agent, agent_request_vouches_for_key(request));
-    return is_enough ? json_pack("{s:b, s:s}", "ok", 1, "text", "the node can sign here again")
-                     : agent_order(agent, client, request);
+    const bool only_awaits_witness = guard_awaits_witness(agent) && !guard_awaits_key_release(agent) &&
+                                     !agent_request_vouches_for_key(request);
+    agent_release_key(agent);
+    if (!is_enough)
+        return agent_order(agent, client, request);
+    return json_pack("{s:b, s:s}", "ok", 1, "text",
+                     only_awaits_witness ? "the node starts once a witness shows that no spare signs"
+                                         : "the node can sign here again");
 }
 
 /* Keeps the client of an `unpause --wait` until the key has been quiet. If it goes away before that, nothing is released. */
@@ -668,8 +659,11 @@ static void await_quiet_key(struct agent *agent, struct control_client *client,
 static json_t *carry_out(struct agent *agent, struct control_client *client,
                          const struct agent_request *request)
 {
-    return agent_is_key_release(agent, request) ? release_key(agent, client, request)
-                                                : agent_order(agent, client, request);
+    json_t *object = agent_is_key_release(agent, request) ? release_key(agent, client, request)
+                                                          : agent_order(agent, client, request);
+    if (in_bool(object, "ok"))
+        agent_tell_witness_wait(agent, request);
+    return object;
 }
 
 /* Looks at the concerns before a command can remove their symptoms. */

@@ -446,8 +446,6 @@ void agent_end_step(struct agent *agent, bool ok, const char *text)
         upgrade_end_change(agent, &done, ok, is_late, text);
     if (is_over && done.cause == CAUSE_TURN && !is_late)
         tell_turn(agent, &done, ok, is_withdrawn);
-    if (step == STEP_STOP && agent_is_in_maintenance(agent))
-        guard_follow_maintenance(agent); /* `unpause` can come before the next poll */
     agent_decide_now(agent);
     agent_changed(agent);
 }

@@ -40,6 +40,7 @@ static void read_agents_folder(const char *dir, struct records *records)
     /* Each of the two has the maintenance, so one that can be read is enough. */
     records->start.lacks_records = json_is_false(owner) && found.kind != JOURNAL_KEPT;
     stored_add_key_facts(dir, &records->start);
+    stored_add_wait_facts(dir, &records->start);
     json_decref(owner);
 }
 

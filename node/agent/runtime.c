@@ -189,13 +189,11 @@ static int64_t on_stop(void *owner)
     return last_look_decide(owner);
 }
 
-/* The guard sets the node's check for a spare, which has to be there before a boot can start it. */
 static void note_start(void *owner)
 {
     writer_take_start(owner);
     guard_note_start(owner);
     basis_note_start(owner);
-    agent_report_unchecked_start(owner);
     boot_bar_lift(owner);
 }
 

@@ -29,6 +29,7 @@
 #include "node/upgrade/upgrade.h"
 #include "proto/base/bech32.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/state/pace.h"
 
 #define LISTED_MAX 100 /* entries of a list; how many there are is told beside it */
@@ -205,21 +206,6 @@ static json_t *name_lift_command(const struct agent *agent)
     return json_some(shell_write_line(&lift, line));
 }
 
-/* Returns why nothing would notice a spare after a maintenance, or NULL. */
-static json_t *explain_unnoticed_spare(const struct agent *agent)
-{
-    struct fault why;
-    return guard_would_miss_spare(agent, &why) ? json_text(why.text) : NULL;
-}
-
-/* Returns why `unpause` would start the node without any check for a spare, or NULL. */
-static json_t *explain_unchecked_start(const struct agent *agent)
-{
-    struct fault why;
-    bool is_unchecked = agent_is_in_maintenance(agent) && guard_would_start_unchecked(agent, &why);
-    return is_unchecked ? json_text(why.text) : NULL;
-}
-
 /* Returns the command that shows the node's log, or NULL if its place is not known. */
 static json_t *name_log_command(const struct agent *agent)
 {
@@ -248,8 +234,8 @@ static json_t *runtime_json(const struct agent *agent, const char *target)
         agent->owner.owes_start, "by_hand", is_by_hand, "replaced",
         json_some(is_by_hand ? agent->owner.life.way_back.previous : ""), "lift_boot_bar",
         name_lift_command(agent), "sha256", json_some(recorder_get_sha256(agent)), "log_command",
-        name_log_command(agent), "spare_unnoticed", explain_unnoticed_spare(agent),
-        "start_unchecked", explain_unchecked_start(agent));
+        name_log_command(agent), "spare_unnoticed", json_string(guard_explain_missing_witness(agent)),
+        "start_unchecked", json_string(guard_explain_missing_evidence(agent)));
 }
 
 static json_t *node_json(const struct agent *agent)

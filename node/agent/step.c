@@ -7,6 +7,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/peers.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/guard/last_words.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
@@ -208,6 +209,9 @@ void agent_step(struct agent *agent, struct coord_event *event)
     const struct coord_memory before = agent->core.memory;
     coord_step(&agent->core, event, &effects);
     follow_requests(agent, event, &before);
+    const struct coord_memory *after = &agent->core.memory;
+    if (after->state != before.state || after->errand != before.errand || after->step != before.step)
+        guard_follow_maintenance(agent); /* before the journal says that a maintenance is over */
     planned_follow_turn(agent);
     if (!agent->follow.blind) /* a replay has the blocks */
         journal_append_event(agent->journal, &agent->core, event, &effects);

@@ -10,6 +10,7 @@
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/concern_stopped.h"
@@ -243,16 +244,16 @@ static json_t *find_need_of_group(const struct agent *agent, const struct agent_
 /* The repair of a failed upgrade cannot wait for `setup`. */
 static json_t *find_unnoticed_start(const struct agent *agent, const struct agent_request *request)
 {
-    struct fault why;
+    const char *lack = guard_explain_missing_witness(agent);
     if (request->until_boot || target_has_upgrade_failed(agent))
         return nullptr;
     if (boot_bar_forbids_pause(agent, request->stop))
         return json_refusal(COMMAND_REFUSED, "boot-starts-node",
                             "a boot would start the node during the maintenance: %s",
                             advice_describe(status_advise_on_boot_bar(agent)).text);
-    if (guard_would_miss_spare(agent, &why) && boot_bar_can_pause_wait(agent, request->stop) &&
+    if (lack && boot_bar_can_pause_wait(agent, request->stop) &&
         precheck_would_stop_working_node(agent))
-        return json_refusal(COMMAND_REFUSED, "spare-unnoticed", "%s", why.text);
+        return json_refusal(COMMAND_REFUSED, "spare-unnoticed", "%s", lack);
     return nullptr;
 }
 

@@ -10,9 +10,11 @@
 #include "node/base/json_value.h"
 #include "node/guard/evidence.h"
 #include "node/rollcall/rollcall.h"
+#include "node/status/concern_key.h"
 #include "node/status/concern_stopped.h"
 #include "node/status/follower.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/guard/last_words.h"
 
 #define MOVED_MS 60000
@@ -208,6 +210,13 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
     return reached("done", is_on_trial ? IN_SET ON_TRIAL : IN_SET);
 }
 
+/* Returns whether the end of a maintenance was given up, and the core knows that if it can. */
+static bool has_request_lacked_evidence(const struct agent *agent)
+{
+    const enum witness_stage stage = guard_get_witness_stage(agent);
+    return stage == WITNESS_PAGED || (stage == WITNESS_ENDED && !agent_hears_commands(agent));
+}
+
 static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *waiter)
 {
     if (waiter->releases_since.ms != 0)
@@ -215,6 +224,9 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
     if (waiter->commanded && waiter->goal == GOAL_BACK && guard_signs_elsewhere(agent))
         return json_refusal(COMMAND_FAILED, "signs-elsewhere", "the node is kept down: %s",
                             problem_describe(status_explain_present_key(agent)).text);
+    if (waiter->commanded && waiter->goal != GOAL_OUT && has_request_lacked_evidence(agent))
+        return failed(problem_get_row(PROBLEM_SPARE_NOT_RULED_OUT)->code,
+                      problem_describe(status_explain_ended_request(agent)).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&

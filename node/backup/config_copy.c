@@ -340,12 +340,6 @@ char *config_merge_as_it_is(const char *home, const char *name, const char *save
     return text;
 }
 
-char *config_keep_present_value(const char *home, char *text, const char *present, const char *key)
-{
-    return preserve_present_value(home, text, present,
-                                  &(struct preserved_key){"config.toml", key, ABSENT_RETURNS});
-}
-
 /* Returns whether the key has the same value in both texts. Without a line it is empty or zero. */
 static bool is_value_same(const char *one, const char *other, const char *key)
 {

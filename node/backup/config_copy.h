@@ -49,9 +49,6 @@ char *config_merge(const char *home, const char *name, const char *saved, const 
 char *config_merge_as_it_is(const char *home, const char *name, const char *saved,
                             const char *present);
 
-/* Returns `text`, which it takes over, with the value that this key has in `present`. */
-char *config_keep_present_value(const char *home, char *text, const char *present, const char *key);
-
 /* Keys whose values no merge changes. */
 struct config_keys {
     char names[200]; /* joined by " and " */

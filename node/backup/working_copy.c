@@ -14,7 +14,7 @@
 #include "node/base/node_options.h"
 #include "node/home/launch_settings.h"
 #include "node/home/mempool.h"
-#include "node/home/signer_check.h"
+#include "node/home/left_lines.h"
 #include "node/settings/settings.h"
 #include "proto/base/fnv.h"
 #include "proto/base/node_config.h"
@@ -23,7 +23,6 @@
 
 #define ARGUMENTS "arguments"
 #define PRESENT_ARGUMENTS "present-arguments"
-#define LOOK_KEY "consensus.double_sign_check_height"
 
 constexpr uint64_t UNREADABLE = 1; /* in place of a file's fingerprint */
 
@@ -75,7 +74,7 @@ static void remove_files(const char *path, const struct vitals_basis *stays)
 static const char *find_operators_line(const char *line, uint64_t agents_halt, size_t *length)
 {
     const char *halt = agents_halt > 0 ? node_config_find(line, "halt-height") : nullptr;
-    line = signer_check_find_original_line(mempool_find_original_line(line));
+    line = left_lines_find_original(mempool_find_original_line(line));
     if (halt && strtoull(halt, nullptr, 10) == agents_halt)
         line = "halt-height = 0";
     *length = strlen(line);
@@ -256,17 +255,6 @@ static void read_owner(const char *folder, struct working_change *change)
     change->mode = exists ? about.st_mode & DEFFILEMODE : S_IRUSR | S_IWUSR;
 }
 
-/* Returns the text that undoes the edits of `present`, to be freed; or NULL if there is none. The
- * agent's look for a spare stays in it, since a supervisor can start the node. */
-static char *merge_file(const struct working_source *source, const char *name, const char *kept,
-                        const char *present)
-{
-    char *merged = config_merge_as_it_is(source->home, name, kept, present);
-    if (merged && signer_check_find_original_line(present) != present)
-        merged = config_keep_present_value(source->home, merged, present, LOOK_KEY);
-    return merged;
-}
-
 static void compare_file(const struct working_source *source, const char *name,
                          struct working_difference *difference, struct vitals_basis *merged_files)
 {
@@ -276,7 +264,9 @@ static void compare_file(const struct working_source *source, const char *name,
     char *present = config_read(folder.path, name);
     char *own = read_operators_text(folder.path, name, source->agents_halt);
     const bool can_merge = kept && (present || !config_is_unreadable(folder.path, name));
-    char *merged = can_merge ? merge_file(source, name, kept, present ? present : "") : nullptr;
+    char *merged = can_merge
+                       ? config_merge_as_it_is(source->home, name, kept, present ? present : "")
+                       : nullptr;
     text_fit(change->name, sizeof change->name, "%s", name);
     read_owner(folder.path, change);
     if (kept && own)

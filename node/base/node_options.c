@@ -41,8 +41,6 @@ static const struct {
     {"priv_validator_laddr", "priv_validator_laddr", "priv_validator.laddr", false},
     {"statesync.enable", "statesync.enable", NULL, false},
     {"pex", "p2p.pex", NULL, false},
-    {"block_sync", "block_sync", NULL, false},
-    {"fast_sync", "fast_sync", NULL, false},
     {"chain-id", "chain-id", NULL, false},
     {"rpc.laddr", "rpc.laddr", NULL, false},
     {"halt-height", "halt-height", NULL, true},
@@ -555,14 +553,22 @@ static const char *recall_or_read_config(const char *home)
     return config.text;
 }
 
+const char *node_options_skip_mark(const char *text, const char *value, const char *mark)
+{
+    if (!text || strncmp(text, value, strlen(value)) != 0)
+        return nullptr;
+    text += strlen(value);
+    text += strspn(text, " \t");
+    return strncmp(text, mark, strlen(mark)) == 0 ? text + strlen(mark) : nullptr;
+}
+
 /* Like node_config_copy_value(), but it looks past the signing state that the agent has set. */
 static bool copy_operators_value(const char *text, const char *key,
                                  char value[NODE_CONFIG_VALUE_MAX])
 {
-    const char *found = node_config_find(text, key);
-    const size_t length = strlen(NODE_OPTIONS_AGENTS_STATE);
-    const bool is_agents = found && strncmp(found, NODE_OPTIONS_AGENTS_STATE, length) == 0;
-    return node_config_copy_value(is_agents ? found + length : text, key, value);
+    const char *own = node_options_skip_mark(node_config_find(text, key), NODE_OPTIONS_AGENTS_STATE,
+                                             NODE_OPTIONS_MARK);
+    return node_config_copy_value(own ? own : text, key, value);
 }
 
 bool node_options_find_value(const char *home, const char *key, char value[NODE_CONFIG_VALUE_MAX])
@@ -579,24 +585,18 @@ bool node_options_find_value(const char *home, const char *key, char value[NODE_
     return is_found;
 }
 
-bool node_options_is_off(const char *home, const char *key)
-{
-    char value[NODE_CONFIG_VALUE_MAX];
-    return home && node_options_find_value(home, key, value) &&
-           (strcasecmp(value, "false") == 0 || strcmp(value, "0") == 0);
-}
-
 bool node_options_has_pex_off(const char *home)
 {
-    return node_options_is_off(home, "pex");
+    char value[NODE_CONFIG_VALUE_MAX];
+    return home && node_options_find_value(home, "pex", value) &&
+           (strcasecmp(value, "false") == 0 || strcmp(value, "0") == 0);
 }
 
 static bool has_agents_check(const char *home)
 {
     pthread_mutex_lock(&running.lock);
     const char *value = node_config_find(recall_or_read_config(home), "double_sign_check_height");
-    bool has =
-        value && strncmp(value, NODE_OPTIONS_AGENTS_CHECK, strlen(NODE_OPTIONS_AGENTS_CHECK)) == 0;
+    bool has = node_options_skip_mark(value, NODE_OPTIONS_AGENTS_CHECK, NODE_OPTIONS_MARK) != NULL;
     pthread_mutex_unlock(&running.lock);
     return has;
 }

@@ -85,19 +85,20 @@ bool node_options_find_in_process(int pid, const char *key, char value[NODE_CONF
  * the last minute. */
 void node_options_forget(void);
 
-/* Returns whether such an option is switched off. It is false if `home` is NULL. */
-bool node_options_is_off(const char *home, const char *key);
-
 /* Returns whether the node seeks no peers, as behind sentries. It is false if `home` is NULL. */
 bool node_options_has_pex_off(const char *home);
 
-/* The values that the agent sets for one start (node/home/signer_check.h). The operator's own line
- * follows the mark. The first is a double_sign_check_height of KEY_CHECK_BLOCKS. The second is a
+/* The values that releases up to 0.9.0 have set for one start, and their mark
+ * (node/home/left_lines.h). The first is a double_sign_check_height. The second is a
  * priv_validator_state_file, for which node_options_find_value() returns the operator's. */
 #define NODE_OPTIONS_MARK "# stagger: for one start;"
-#define NODE_OPTIONS_AGENTS_CHECK "8 " NODE_OPTIONS_MARK
+#define NODE_OPTIONS_AGENTS_CHECK "8"
 #define NODE_OPTIONS_LISTENING_FILE "config/stagger-signs-nothing.json"
-#define NODE_OPTIONS_AGENTS_STATE "\"" NODE_OPTIONS_LISTENING_FILE "\" " NODE_OPTIONS_MARK
+#define NODE_OPTIONS_AGENTS_STATE "\"" NODE_OPTIONS_LISTENING_FILE "\""
+
+/* Returns what follows the comment `mark` if the text begins with `value`, any blanks and that
+ * comment; otherwise NULL, also for no text. Tools that rewrite a file change those blanks. */
+const char *node_options_skip_mark(const char *text, const char *value, const char *mark);
 
 /* Returns the node's double_sign_check_height: it exits at its start if one of that many latest
  * blocks has its signature. Returns 0 if it checks none, or more than anyone would wait for, or if

@@ -61,8 +61,6 @@ static const char *const *const wordings[PHRASE_COUNT] = {
         ANY_OF("round regression", "step regression", "vote: conflicting data"),
     /* Tendermint has used the second wording up to 0.33. */
     [PHRASE_VOTE_NOT_SIGNED] = ANY_OF("failed signing vote", "error signing vote"),
-    [PHRASE_SIGNATURE_FOUND] = ANY_OF("found signature from the same key"),
-    [PHRASE_BEFORE_HEIGHT] = ANY_OF(" height="),
     /* These are from Tendermint 0.32 to CometBFT 1, and their forks. "Error accepting connection"
      * is not among them: after some starts, a node keeps logging that while its signer is connected. */
     [PHRASE_SIGNER_AWAY] = ANY_OF(

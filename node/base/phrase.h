@@ -48,8 +48,6 @@ enum phrase {
     PHRASE_WAL_REPLAYED,
     PHRASE_ROUND_WAS_SIGNED,
     PHRASE_VOTE_NOT_SIGNED,
-    PHRASE_SIGNATURE_FOUND, /* by double_sign_check_height */
-    PHRASE_BEFORE_HEIGHT,   /* of a line in the log; its value follows */
     PHRASE_SIGNER_AWAY,
     PHRASE_SIGNER_CONNECTED,
 

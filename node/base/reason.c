@@ -139,15 +139,6 @@ bool reason_read_needed_upgrade(const struct node_line *line, char *name, size_t
     return true;
 }
 
-bool reason_read_found_signature(const struct node_line *line, uint64_t *height)
-{
-    if (!phrase_is_in(line->text, PHRASE_SIGNATURE_FOUND))
-        return false;
-    const char *number = phrase_find_end(line->text, PHRASE_BEFORE_HEIGHT);
-    *height = number ? strtoull(number + strspn(number, " \""), NULL, 10) : 0;
-    return true;
-}
-
 enum signer_news reason_read_signer_news(const struct node_line *line)
 {
     if (phrase_is_in(line->text, PHRASE_SIGNER_AWAY))

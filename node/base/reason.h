@@ -43,10 +43,6 @@ bool failure_read_switch_name(const struct failure_line *failure, char *name, si
 bool reason_read_needed_upgrade(const struct node_line *line, char *name, size_t room,
                                 uint64_t *height);
 
-/* Returns whether the line says that double_sign_check_height has found a signature of the node's
- * key. Writes its height, or 0 if this line does not name it. */
-bool reason_read_found_signature(const struct node_line *line, uint64_t *height);
-
 /* --- a remote signer --- */
 
 enum signer_news {

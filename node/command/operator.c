@@ -125,8 +125,8 @@ static const struct command_option options[] = {
     {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
      offsetof(struct wishes, force), .only = PAUSE},
     {"force", NULL,
-     "start the node without its look for a spare, even if its key has signed elsewhere and no new "
-     "blocks show that this is over; only if the other node is stopped for good",
+     "give your word that no spare signs: start the node although no witness shows that, even if "
+     "its key has signed elsewhere; only if the other node is stopped for good",
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
      "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try; "
@@ -407,8 +407,8 @@ static int announce_rollback(struct command_call *call)
     return status;
 }
 
-/* Asks a person before `unpause` starts a node that cannot look for a spare. A yes counts as
- * --force. Returns the exit status. */
+/* Asks a person before `unpause` if no witness is likely to show that no spare signs. A yes
+ * counts as --force. Returns the exit status. */
 static int confirm_unchecked_start(struct command_call *call)
 {
     struct wishes *wishes = call->wishes;
@@ -420,8 +420,7 @@ static int confirm_unchecked_start(struct command_call *call)
     const char *why = in_text(json_object_get(status, "runtime"), "start_unchecked");
     bool asks = *why != '\0';
     if (asks)
-        stderr_say(call->command->name, "warning: %s: if you have started one, it must be off",
-                   why);
+        stderr_say(call->command->name, "warning: nothing shows that no spare signs: %s. Continue only if none runs", why);
     json_decref(status);
     if (asks && !prompt_ask_to_continue())
         return command_fail(call, COMMAND_REFUSED, "the node stays down");
@@ -554,16 +553,20 @@ const struct command command_pause = {
     "Begins a maintenance by hand, which lasts until `stagger unpause`. The agent stops the node\n"
     "in its turn. On KIRA and DCL it takes the validator out of the set first. With the driver\n"
     "none, and on KIRA and DCL without a group or --stop, it only tells you when to stop the node.\n"
-    "A node that is not a validator waits only for its group, maintenance hours and alerts. Exit\n"
-    "status 2: refused.",
+    "A node that is not a validator waits only for its group, maintenance hours and alerts. A\n"
+    "working validator needs a witness that answers, in chain.others or its group, unless\n"
+    "chain.others is none. Exit status 2: refused.",
     say, &input, .bit = PAUSE};
 
 const struct command command_unpause = {
     "unpause",
     "Ends the maintenance: the agent starts the node, unless the driver is none, and waits until\n"
     "it is in sync. On KIRA and DCL it then returns the validator to the set. If the pause has not\n"
-    "happened yet, this cancels it. It also lets a node start whose key has signed elsewhere,\n"
-    "after ten blocks without that signature. Exit status 2: refused.",
+    "happened yet, this cancels it. A validator's node starts once a witness shows that no spare\n"
+    "signs, or on your word: --force, a yes in a terminal, or chain.others = none. With neither\n"
+    "for two minutes, the maintenance continues, and you are paged. It also lets a node start\n"
+    "whose key has signed elsewhere, after ten blocks without that signature. Exit status 2:\n"
+    "refused; 4: with --wait, the node is not back.",
     say, &input, .bit = UNPAUSE};
 
 const struct command command_hold = {

@@ -115,17 +115,8 @@ static bool choose_user_without_service(struct setup *setup, const char *node_us
     return true;
 }
 
-/* Returns whether only the node itself could notice a spare, for which the agent has to change its
- * config.toml (coord/key_check.h). */
-static bool must_node_look_for_spare(const struct setup *setup)
-{
-    return !settings_given(setup->after, SETTING_CHAIN_OTHERS) &&
-           !settings_given(setup->after, SETTING_GROUP_MEMBERS) &&
-           setup->role.kind != FOUND_FOLLOWER;
-}
-
-/* An agent that starts the node runs as the node's user. One that builds new data for an upgrade,
- * backs them up at its height, or has the node look for a spare, runs as the data's owner. */
+/* An agent that starts the node runs as the node's user. One that builds new data for an upgrade, or
+ * backs them up at its height, runs as the data's owner. */
 bool setup_choose_user(struct setup *setup, struct fault *fault)
 {
     const char *node_user = setup->node && *setup->node->user ? setup->node->user : "root";
@@ -142,7 +133,7 @@ bool setup_choose_user(struct setup *setup, struct fault *fault)
         *user = '\0';
         bool upgrades = settings_chain(setup->after)->plans_have_time ||
                         settings_bool(setup->after, SETTING_UPGRADE_AT_HEIGHT);
-        if (driver->starts && !driver->is_parent && (upgrades || must_node_look_for_spare(setup)))
+        if (driver->starts && !driver->is_parent && upgrades)
             get_folder_owner(setup, settings_text(setup->after, SETTING_PROCESS_HOME), user);
         if (driver->runs_commands && setup->node && *setup->node->stop)
             /* the supervisor obeys only its own user */

@@ -7,6 +7,7 @@
 
 #include "node/base/file.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/runtime/boot_bar_files.h"
 
 #define LOOK_MS 1000   /* between two looks at a container whose policy is the agent's concern */
@@ -79,6 +80,8 @@ static bool should_bar_be_up(const struct agent *agent, bool is_up)
         return false;
     if (guard_signs_elsewhere(agent))
         return true;
+    if (guard_awaits_witness(agent)) /* where its operator starts the node, there was none */
+        return is_up || guard_get_witness_stage(agent) != WITNESS_WAITING;
     if (runtime_is_starting(agent->runtime) && !runtime_waits_at_gate(agent->runtime))
         return is_up; /* the start lifts it, and it must not come back before systemd has acted */
     if (is_stopped_until_unpause(agent) || is_at_announced_halt(agent))

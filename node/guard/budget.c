@@ -2,6 +2,7 @@
 #include "node/feed/turns.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/state/pace.h"
 
 #define SILENT_MS 20000 /* for so long a validator that works can miss every block */
@@ -310,7 +311,7 @@ void guard_poll_budget(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
     struct trial_record *record = &trial->record;
-    bool rests = agent_is_in_maintenance(agent);
+    bool rests = agent_is_in_maintenance(agent) || guard_awaits_witness(agent);
     if (!life_is_changing(&agent->owner.life))
         return;
     if (agent_is_ready(agent))

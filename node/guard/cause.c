@@ -157,7 +157,6 @@ static void on_log_line(void *owner, const struct node_line *line)
         memcpy(cause->refused_vote, node_words_quote(line->text).quote, sizeof cause->refused_vote);
     guard_take_signer_news(agent, line);
     guard_take_upgrade_news(agent, line);
-    guard_take_key_news(agent, line);
 }
 
 /* Forgets what the search has gathered about the node's failure. */
@@ -344,9 +343,7 @@ bool guard_explain_exit(struct agent *agent)
     struct guard_remote_signer *signer = &agent->guard.cause.signer;
     bool is_tried = guard_is_on_trial(agent) && !agent_is_in_maintenance(agent);
     bool might_lack_signer = is_tried && guard_might_sign_remotely(agent);
-    const struct key_check *check = &agent->guard.key.check;
-    bool matters =
-        might_lack_signer || check->is_armed || (is_tried && guard_might_need_upgrade(agent));
+    bool matters = might_lack_signer || (is_tried && guard_might_need_upgrade(agent));
     if (matters && signer->search == EXIT_NOT_ASKED)
         signer->search = EXIT_ASKED;
     if (matters && signer->search == EXIT_ASKED)
@@ -357,6 +354,5 @@ bool guard_explain_exit(struct agent *agent)
     signer->has_caused_exit = false;
     if (might_lack_signer)
         guard_judge_exit(agent);
-    signer->has_caused_exit |= check->facts.has_hit;
     return true;
 }

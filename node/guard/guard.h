@@ -167,31 +167,6 @@ void guard_note_key_start(struct agent *agent);
 /* Returns the time after which a node that is down cannot have signed. */
 struct instant guard_get_down_since(const struct agent *agent);
 
-/* --- key_check.c --- */
-
-/* Returns whether the node has yet to look for a spare after a maintenance. */
-bool guard_owes_key_check(const struct agent *agent);
-/* Notes that this is owed if the present maintenance has the node down. Each poll does that, so
- * call it only before a maintenance ends that no poll might have seen. */
-void guard_follow_maintenance(struct agent *agent);
-/* Forgets that this is owed. The next poll or start removes its setting. */
-void guard_end_key_check(struct agent *agent);
-/* Takes note of what a line of the node's log says about that check. */
-void guard_take_key_news(struct agent *agent, const struct node_line *line);
-
-/* --- key_blind.c --- */
-
-/* Returns whether the node would look for a spare itself if it were started now. */
-bool guard_will_node_check_key(const struct agent *agent);
-/* Returns whether nothing would notice a spare after a maintenance that stops this validator's
- * node: it could not look for one, and the settings have no other node. `why` gets the cause and
- * both ways out. It is never so with the drivers `command` and `none`. The caller decides whether
- * its maintenance stops the node, ends with a boot, or is a repair. */
-bool guard_would_miss_spare(const struct agent *agent, struct fault *why);
-/* Returns whether the look for a spare is due and impossible, while no other node shows new
- * blocks. `why` gets the cause. */
-bool guard_would_start_unchecked(const struct agent *agent, struct fault *why);
-
 /* --- key_record.c --- */
 
 /* Records that the key's signatures up to this time are accounted for. */

@@ -10,11 +10,13 @@
 #include <sys/stat.h>
 
 #include "coord/source.h"
+#include "node/base/json_value.h"
 #include "node/guard/key_internal.h"
 #include "node/guard/key_scan.h"
 #include "node/home/holder.h"
 #include "node/home/places.h"
 #include "node/state/pace.h"
+#include "node/vitals/witness.h"
 #include "proto/base/encoding.h"
 
 #define READ_MS 1000
@@ -74,8 +76,6 @@ bool key_identify(struct agent *agent)
     hex_encode_upper(target.address, ADDRESS_SIZE, address);
     if (strcmp(address, key->address) == 0 && strcmp(target.chain_id, key->chain_id) == 0)
         return false;
-    if (strcmp(address, key->address) != 0)
-        key_restart_check(agent);
     memcpy(key->address, address, sizeof address);
     snprintf(key->chain_id, sizeof key->chain_id, "%s", target.chain_id);
     key->history = (struct key_history){.settled_until = key->history.settled_until,
@@ -158,17 +158,15 @@ static void alert_owner(const struct agent *agent)
         wake_set(agent->node.decision, 0);
 }
 
-void key_take_foreign_signature(struct agent *agent, struct key_signature foreign)
+/* Records this signature as one of a different host, and has the node ended. */
+static void take_foreign_signature(struct agent *agent, struct key_signature foreign)
 {
     struct key_evidence *evidence = &agent->guard.key.evidence;
-    char block[40] = "a recent block";
-    if (foreign.point.height > 0)
-        text_fit(block, sizeof block, "block %" PRIu64, foreign.point.height);
     if (open_evidence(agent))
         agent_say(agent, LEVEL_UNUSUAL,
-                  "a different host signs with this validator's key: %s has a signature that this "
-                  "node has not made",
-                  block);
+                  "a different host signs with this validator's key: block %" PRIu64
+                  " has a signature that this node has not made",
+                  foreign.point.height);
     if (foreign.time.ms >= evidence->signature.time.ms)
         evidence->signature = foreign;
     alert_owner(agent);
@@ -230,7 +228,7 @@ static void judge_history(struct agent *agent)
         key->history.is_file_unused = true;
         return;
     }
-    key_take_foreign_signature(agent, foreign);
+    take_foreign_signature(agent, foreign);
 }
 
 void key_bar_starts(struct agent *agent)
@@ -259,11 +257,7 @@ void key_end_reading(struct agent *agent, const struct key_reading *reading)
         key->has_seen_file_rise = true;
         key->is_path_new = false;
     }
-    struct key_reading taken = *reading;
-    if (taken.node == KEY_NODE_VOTING && key_is_node_listening(agent))
-        taken.node = KEY_NODE_SYNCING;
-    key_take_reading(&key->history, &taken);
-    key_follow_joining(agent);
+    key_take_reading(&key->history, reading);
     judge_history(agent);
     if (key->history.is_file_unused != was_unused) {
         key->is_unused_file_accepted = false;
@@ -323,8 +317,7 @@ void key_ask_sources(struct agent *agent)
         .own_height = latest->height,
         .own_time = latest->block_time,
         .is_idle = latest->height == 0 && now_ms >= key->hastes_until_ms,
-        .awaits_quiet = guard_awaits_key_release(agent),
-        .needs_own_commits = key_check_needs_answers(agent)};
+        .awaits_quiet = guard_awaits_key_release(agent)};
     key_scan_ask(key->scan, &wish);
 }
 
@@ -372,9 +365,10 @@ static void on_node_answered(void *owner, const struct rpc_answer *answer)
     struct key_reading reading = key->reading;
     if (answer)
         key->ticket = 0;
+    if (answer && answer->outcome == RPC_OK) /* a witness can still list it as a peer later */
+        witness_note_own_node(agent, in_text(json_object_get(answer->result, "node_info"), "id"));
     key_complete_reading(agent, &reading, answer);
     follow_catching_up(key, &reading);
-    key_take_check_answer(agent, &reading);
     if (reading.height > 0)
         key_take_block_time(&key->history, reading.block_time, zclock_mono());
     key_end_reading(agent, &reading);
@@ -382,8 +376,7 @@ static void on_node_answered(void *owner, const struct rpc_answer *answer)
         key_ask_sources(agent);
     if (key_awaits_reading(&key->history))
         wake_set(key->wake, 0);
-    else if (zclock_mono() < key->hastes_until_ms ||
-             (key_check_needs_answers(agent) && !guard_signs_elsewhere(agent)))
+    else if (zclock_mono() < key->hastes_until_ms)
         wake_set(key->wake, HASTE_MS);
     ask_gate_again(agent);
 }
@@ -405,7 +398,7 @@ void guard_poll_key(struct agent *agent)
     int64_t now_ms = zclock_mono();
     bool is_current = key_is_node_current(agent);
     bool idles = agent_may_idle(agent) && key->history.latest.node == KEY_NODE_VOTING;
-    key_poll_check(agent);
+    key_poll_wait(agent);
     if (key->is_unsaved)
         key_save_record(agent);
     key_keep_mark(agent);
@@ -477,6 +470,11 @@ void guard_take_commit(struct agent *agent, const struct feed_commit *shown)
 
 /* --- opening and closing --- */
 
+static bool is_own_node(void *owner, const char *node_id)
+{
+    return witness_is_own_node(owner, node_id);
+}
+
 bool guard_open_key(struct agent *agent, struct fault *fault)
 {
     struct guard_key *key = &agent->guard.key;
@@ -487,8 +485,10 @@ bool guard_open_key(struct agent *agent, struct fault *fault)
                                            .owner = agent,
                                            .found_vote = on_vote_found,
                                            .found_twin = judge_twin,
+                                           .is_own_node = is_own_node,
                                            .round_ended = ask_gate_again};
-    key_load_record(agent);
+    key_load_wait(agent);
+    key_inherit_look(agent, key_load_record(agent));
     key->opened_ms = zclock_mono();
     key->hastes_until_ms = key->opened_ms + KEY_FIRST_WAIT_MS;
     key->scan = key_scan_create(&config);
@@ -505,11 +505,8 @@ void guard_close_key(struct agent *agent)
     struct guard_key *key = &agent->guard.key;
     if (key->evidence.is_open || key->is_unsaved)
         key_save_record(agent);
-    if (key->scan) {
+    if (key->scan)
         key_keep_note(agent, true);
-        if (!guard_owes_key_check(agent)) /* one that is owed has to hold at a boot */
-            key_keep_check_setting(agent);
-    }
     cancel_reading(agent);
     wake_destroy(&key->wake);
     key_scan_destroy(&key->scan);

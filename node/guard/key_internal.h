@@ -1,9 +1,8 @@
 /* What the files that watch the key call in one another.
  *
  *     key_start.c    what a start has to wait for
- *     key_check.c    the node's own look for a spare after a maintenance
- *     key_listen.c   how a node with a third of the power catches up before that
- *     key_blind.c    whether that look is possible, and what replaces it
+ *     witness.c      the wait for evidence after a maintenance
+ *     key_leftover.c what an earlier release has left of its look for a spare
  *     key.c          which key is watched, when the node is read and the sources are asked, and the verdict
  *     key_reading.c  one look at the signing state and the node
  *     key_scan.h     the key's signatures in the sources' blocks
@@ -13,7 +12,6 @@
 #define STAGGER_NODE_GUARD_KEY_INTERNAL_H
 
 #include "node/guard/guard.h"
-#include "node/guard/key_listen.h"
 
 /* --- key.c --- */
 
@@ -27,54 +25,36 @@ bool key_is_node_current(const struct agent *agent);
 void key_ask_sources(struct agent *agent);
 /* Bars the node's starts until the operator releases the key. A node that runs is left alone. */
 void key_bar_starts(struct agent *agent);
-/* Records this signature as one of a different host, and has the node ended. Its height is 0 if
- * that is not known. */
-void key_take_foreign_signature(struct agent *agent, struct key_signature foreign);
 /* Adds the reading to the history in place of one in progress, and acts on the verdict. */
 void key_end_reading(struct agent *agent, const struct key_reading *reading);
 
-/* --- key_check.c --- */
+/* --- key_start.c --- */
 
-/* Follows maintenances, judges the node's check, and sets or removes it in config.toml. */
-void key_poll_check(struct agent *agent);
-/* Sets the check in config.toml for the start that follows if it is due, and else removes it. */
-void key_prepare_check(struct agent *agent);
-/* Sets the check if it is due and the node can be started, and removes one that is not needed. */
-void key_keep_check_setting(struct agent *agent);
-/* Returns whether the check is owed, and ten blocks have passed by the clock or any source. */
-bool key_is_check_due(const struct agent *agent);
-/* Returns whether the node has exited with the check, and its log has yet to be judged. */
-bool key_awaits_check_verdict(const struct agent *agent);
-/* Forgets what the check has found, since the node has a different key. It stays owed unless
- * it has barred the previous one: a node can catch up with a temporary key. */
-void key_restart_check(struct agent *agent);
-/* Returns whether the verdict waits for the node, which answers only until its next check. */
-bool key_check_needs_answers(const struct agent *agent);
-/* Takes a reading for which the node was asked after `at_ms`. */
-void key_take_check_answer(struct agent *agent, const struct key_reading *reading);
-/* Looks whether the node has joined consensus. */
-void key_follow_joining(struct agent *agent);
+/* Has the sources asked each second for a moment, and lets no shared answer stand in for theirs. */
+void key_hasten(struct agent *agent);
 
-/* --- key_listen.c --- */
+/* --- witness.c --- */
 
-/* Stores whether the node would make its check without catching up. An agent that starts while the
- * node is down cannot see the validator's power. */
-void key_follow_power(struct agent *agent);
-/* Takes what key.json says of a process that listens. */
-void key_load_listening(struct agent *agent, bool might_listen);
-/* Adds or removes the setting with which the node listens. Returns whether that is wanted and in
- * place. */
-bool key_keep_listening_setting(struct agent *agent, bool is_wanted, bool is_start);
-/* Returns whether a restart could begin now, and would let the node vote. */
-bool key_can_restart_listener(const struct agent *agent);
-/* Judges a node that listens. The facts of the check have to be current. */
-enum key_listen_verdict key_judge_listening_node(struct agent *agent);
+void key_load_wait(struct agent *agent);
+/* Enters this stage, and stores it. If that fails, key_poll_wait() tries again. */
+void key_enter_stage(struct agent *agent, enum witness_stage stage);
+/* Does what guard_follow_maintenance() does, and returns whether the wait lets the node start. */
+bool key_follow_wait(struct agent *agent);
+/* Does the same, and asks the witnesses that are due. */
+void key_poll_wait(struct agent *agent);
+void key_note_witnessed_start(struct agent *agent);
 
-/* --- key_blind.c --- */
+/* --- key_leftover.c --- */
 
-/* Returns whether the agent knows the node's home, and sees its exits. Otherwise it could not take
- * the check out after a hit on the node's own signature. */
-bool key_can_judge_check(const struct agent *agent);
+/* What key.json says of a look for a spare that an earlier release has owed. */
+enum key_old_debt { KEY_DEBT_NONE, KEY_DEBT_STORED, KEY_DEBT_NOT_KNOWN };
+
+/* Enters the stage WITNESS_INHERITED if that look is owed, or a node might listen. */
+void key_inherit_look(struct agent *agent, enum key_old_debt debt);
+/* Takes the next step out of that stage. Call it at each poll. */
+void key_clear_leftovers(struct agent *agent);
+/* Puts the operator's lines back in any other stage, since restored settings can have the agent's. */
+void key_restore_left_lines(const struct agent *agent);
 
 /* --- key_reading.c --- */
 
@@ -95,7 +75,7 @@ void key_complete_reading(const struct agent *agent, struct key_reading *reading
 
 /* --- key_record.c --- */
 
-void key_load_record(struct agent *agent);
+enum key_old_debt key_load_record(struct agent *agent);
 /* Writes key.json. If that fails, guard_poll_key() tries again. */
 void key_save_record(struct agent *agent);
 /* Writes the file `signs-elsewhere` if there is evidence and the file is missing. */

@@ -2,8 +2,6 @@
  * the operator acts.
  *
  *     {"version":1,"settled_ms":0,"state_unused":false,"in_doubt":false,"unused_accepted":false,
- *      "check_due_ms":0,"check_due_height":0,"check_exit_ms":0,"check_listens":false,
- *      "might_listen":false,
  *      "elsewhere":{"key":"<40 hex digits>","height":812,"time_ms":...,"member":""}}
  *
  * While it has evidence, the empty file `signs-elsewhere` lies next to it. Either of the two bars
@@ -50,17 +48,21 @@ void key_save_record(struct agent *agent)
                   (json_int_t)key->history.settled_until.ms, "state_unused",
                   key->history.is_file_unused, "in_doubt", key->is_in_doubt, "elsewhere", evidence);
     json_set(object, "unused_accepted", json_boolean(key->is_unused_file_accepted));
-    json_set(object, "check_due_ms", json_integer(key->check.debt.due.ms));
-    json_set(object, "check_due_height", json_number(key->check.debt.due_height));
-    json_set(object, "check_exit_ms", json_integer(key->check.debt.exited_at.ms));
-    json_set(object, "check_listens", json_boolean(key->check.debt.listens_first));
-    json_set(object, "might_listen", json_boolean(!key->listening.is_removed));
     key->is_unsaved = !json_save(agent_dir(agent), NAME, object, NULL);
+}
+
+/* Releases 0.8.0 and 0.9.0 have stored that the node has to look for a spare, or might listen. */
+static enum key_old_debt read_old_debt(const json_t *kept)
+{
+    if (!json_is_object(kept))
+        return KEY_DEBT_NOT_KNOWN;
+    return in_number(kept, "check_due_ms") != 0 || in_bool(kept, "might_listen") ? KEY_DEBT_STORED
+                                                                                 : KEY_DEBT_NONE;
 }
 
 /* A record that cannot be read might have held evidence, and then the mark is there. Without
  * either, the blocks are searched again. */
-void key_load_record(struct agent *agent)
+enum key_old_debt key_load_record(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
     struct key_evidence *seen = &key->evidence;
@@ -70,21 +72,15 @@ void key_load_record(struct agent *agent)
     key->history.is_file_unused = in_bool(kept, "state_unused");
     key->is_in_doubt = in_bool(kept, "in_doubt");
     key->is_unused_file_accepted = in_bool(kept, "unused_accepted");
-    key->check.debt =
-        (struct key_check_debt){.due = {in_number(kept, "check_due_ms")},
-                                .due_height = (uint64_t)in_number(kept, "check_due_height"),
-                                .exited_at = {in_number(kept, "check_exit_ms")},
-                                .listens_first = in_bool(kept, "check_listens")};
-    if (key->check.debt.exited_at.ms == 0) /* release 0.8.0 has not stored it */
-        key->check.debt.exited_at = key->check.debt.due;
-    key_load_listening(agent, in_bool(kept, "might_listen"));
     seen->is_open = json_is_object(evidence) || has_mark(agent_dir(agent));
     snprintf(seen->key, sizeof seen->key, "%s", in_text(evidence, "key"));
     snprintf(seen->member, sizeof seen->member, "%s", in_text(evidence, "member"));
     seen->signature.point.height = (uint64_t)in_number(evidence, "height");
     seen->signature.time.ms = in_number(evidence, "time_ms");
     key->is_unsaved = seen->is_open && !json_is_object(evidence);
+    const enum key_old_debt debt = read_old_debt(kept);
     json_decref(kept);
+    return debt;
 }
 
 void stored_add_key_facts(const char *dir, struct start_facts *facts)
@@ -92,6 +88,7 @@ void stored_add_key_facts(const char *dir, struct start_facts *facts)
     json_t *kept = json_load(dir, NAME), *evidence = json_object_get(kept, "elsewhere");
     facts->signs_elsewhere |= has_mark(dir) || json_is_object(evidence);
     facts->has_left_its_state |= in_bool(kept, "in_doubt");
+    facts->is_in_maintenance |= read_old_debt(kept) == KEY_DEBT_STORED;
     json_decref(kept);
 }
 
@@ -106,8 +103,6 @@ void guard_release_key(struct agent *agent)
     /* The other host's clock can be ahead. */
     struct guard_key *key = &agent->guard.key;
     struct instant last = key->evidence.signature.time;
-    if (guard_signs_elsewhere(agent))
-        guard_end_key_check(agent); /* it would find settled signatures */
     key->evidence = (struct key_evidence){.is_open = false};
     key->released_ms = zclock_mono();
     key->released_height = agent->vitals.course.head.height;

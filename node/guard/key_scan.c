@@ -8,6 +8,7 @@
 #include "coord/source.h"
 #include "node/base/recent.h"
 #include "node/base/stall.h"
+#include "node/guard/key_source.h"
 #include "node/rpc/refusal.h"
 #include "node/rpc/spare.h"
 
@@ -16,64 +17,6 @@
 #define NOTE_BLOCKS 512    /* that are searched for the previous agent's note */
 #define SAME_HEIGHT_MS 200 /* between two rounds of an own node whose height has not changed */
 #define ALIVE_MS 60000     /* a source that has answered so lately is expected to answer again */
-#define SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
-
-enum source_kind { SOURCE_OWN, SOURCE_OTHER, SOURCE_MEMBER };
-
-/* What a source has shown about the present target. Times are from zclock_mono(). */
-struct source_memory {
-    int64_t asked_ms;    /* when its latest round began, */
-    int64_t finished_ms; /* and when the latest one ended */
-    bool has_answered;   /* in that one */
-    int64_t answered_ms; /* when the latest round began that it has answered */
-    bool is_twin;
-    uint64_t head;
-    struct instant head_time;
-    int64_t rose_ms;
-    uint64_t read_from, read_to; /* the first and the latest complete commit that was searched */
-    uint64_t searched_to;        /* that latest one, when a round last ended */
-    uint64_t signed_at;          /* the latest commit with the key's address */
-    struct instant signed_time;  /* of that signature */
-    int64_t signed_ms;           /* when it last rose in a recent block */
-    /* It was one of the last two when a round last ended. In a round, the head is known before the
-     * commits below it. */
-    bool was_signing;
-    bool has_backlog; /* the latest round has ended before its last commit */
-};
-
-struct source {
-    struct key_scan *scan;
-    enum source_kind kind;
-    char *url;       /* of the own node or a member */
-    struct rpc *rpc; /* for that URL, from its first use; or the agent's */
-    uint32_t endpoint;
-    bool has_no_commits;  /* it refuses them, and gives blocks */
-    bool is_listed_twice; /* this member is in chain.others too, and must not confirm itself */
-    struct source_memory seen;
-    /* These serve the round in progress. */
-    struct rpc *called; /* NULL: there is no round */
-    uint64_t ticket;
-    uint64_t height;      /* of the commit that is asked for; 0: the latest */
-    struct commit commit; /* owned */
-    uint32_t index;       /* of the key in it */
-    bool is_provisional;
-    int64_t head_age_ms; /* the latest commit was fetched so long before the round began */
-    char node_id[sizeof((struct reply_status *)NULL)->node_id];
-    bool has_power;
-    bool was_own_silent; /* after this member had shown the key */
-};
-
-struct key_scan {
-    struct key_scan_config config;
-    char *ca_file;
-    int64_t timeout_ms;
-    struct key_target target;
-    struct key_scan_wish wish;
-    bool has_public_key;
-    uint8_t public_key[ED25519_KEY_SIZE];
-    uint32_t count;
-    struct source sources[]; /* the own node is the first */
-};
 
 static void ask_commit(struct source *source, uint64_t height);
 static void ask_next_block(struct source *source);
@@ -82,9 +25,8 @@ static void ask_member_status(struct source *source);
 
 /* --- calls --- */
 
-/* Returns the source's client, or NULL if its URL is not valid. The operator's own nodes each get
- * one that uses no proxy. */
-static struct rpc *connect_source(struct source *source)
+/* The operator's own nodes each get a client that uses no proxy. */
+struct rpc *key_scan_connect(struct source *source)
 {
     const struct key_scan *scan = source->scan;
     const char *urls[] = {source->url};
@@ -126,6 +68,11 @@ static void end_round(struct source *source, bool has_answered)
     source->seen.asked_ms -= source->head_age_ms;
     if (has_answered)
         source->seen.answered_ms = source->seen.asked_ms;
+    if (has_answered && source->seen.read_to + 1 >= source->seen.head) {
+        source->seen.whole.head = source->seen.head;
+        source->seen.whole.head_time = source->seen.head_time;
+        source->seen.whole.asked_ms = source->seen.asked_ms;
+    }
     source->scan->config.round_ended(source->scan->config.owner);
 }
 
@@ -143,7 +90,7 @@ static struct rpc_needs describe_needs(const struct source *source)
 static void call_node(struct source *source, struct source *asked, const char *method,
                       json_t *params, rpc_done *done)
 {
-    source->called = connect_source(asked);
+    source->called = key_scan_connect(asked);
     if (source->called) {
         source->ticket = rpc_call_with(source->called, method, params, asked->endpoint,
                                        describe_needs(source), done, source);
@@ -353,6 +300,7 @@ static void record_head(struct source *source, const struct header *header)
     key_take_block_time(source->scan->config.history, seen->head_time, zclock_mono());
     if (seen->head > 0)
         seen->rose_ms = zclock_mono();
+    seen->head_seen_ms = zclock_mono();
     seen->head = head;
 }
 
@@ -499,7 +447,7 @@ static bool would_repeat_shared_head(const struct source *source)
            zclock_mono() - began_ms < SAME_HEIGHT_MS;
 }
 
-static void begin_round_if_due(struct source *source, int64_t interval_ms)
+void key_scan_begin_round(struct source *source, int64_t interval_ms)
 {
     int64_t asked_ms = source->seen.asked_ms;
     if (source->called || is_recent(asked_ms, interval_ms) || would_repeat_shared_head(source))
@@ -523,10 +471,9 @@ void key_scan_ask(struct key_scan *scan, const struct key_scan_wish *wish)
     scan->wish = *wish;
     scan->wish.own_time = own_time;
     for (uint32_t i = 1; i < scan->count; i++)
-        begin_round_if_due(&scan->sources[i], wish->interval_ms);
-    bool is_cut_short = wish->needs_own_commits && own->seen.read_to + 1 < own->seen.head;
-    if (wish->own_height > wish->above && (wish->own_height != own->seen.head || is_cut_short))
-        begin_round_if_due(own, own_interval_ms);
+        key_scan_begin_round(&scan->sources[i], wish->interval_ms);
+    if (wish->own_height > wish->above && wish->own_height != own->seen.head)
+        key_scan_begin_round(own, own_interval_ms);
 }
 
 void key_scan_retry_sources(struct key_scan *scan)
@@ -596,7 +543,7 @@ static bool has_answer_from_before_stall(const struct key_scan *scan)
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at)
 {
     struct key_sight sight = {.has_sources = scan->count > 1};
-    struct instant shown[SOURCES_MAX] = {scan->wish.own_time};
+    struct instant shown[KEY_SOURCES_MAX] = {scan->wish.own_time};
     const struct sources all = {shown, scan->count, {zclock_time()}, scan->wish.pace_ms};
     uint64_t lowest_head = UINT64_MAX;
     sight.is_from_before_stall = has_answer_from_before_stall(scan);
@@ -629,37 +576,16 @@ struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreig
     return sight;
 }
 
-/* Commits up to `wish.above` are not read, so they count as signed. */
-bool key_scan_shows_no_signer(const struct key_scan *scan)
-{
-    uint64_t signed_at = scan->wish.above;
-    for (uint32_t i = 0; i < scan->count; i++)
-        if (scan->sources[i].seen.signed_at > signed_at)
-            signed_at = scan->sources[i].seen.signed_at;
-    const struct key_sight sight = key_scan_summarize(scan, signed_at);
-    bool is_head_new = false;
-    for (uint32_t i = 1; i < scan->count; i++)
-        is_head_new |= scan->sources[i].seen.has_answered && is_head_recent(&scan->sources[i]);
-    return is_head_new && sight.quiet >= KEY_QUIET_BLOCKS && !sight.has_twin;
-}
-
-/* A round reads KEY_QUIET_BLOCKS commits at most, and skips the earlier ones. */
-bool key_scan_find_own_signature(const struct key_scan *scan, uint64_t above, uint64_t head,
-                                 struct key_signature *found)
-{
-    const struct source_memory *seen = &scan->sources[0].seen;
-    *found = (struct key_signature){.point.height = seen->signed_at, .time = seen->signed_time};
-    return head > 0 && seen->head >= head && seen->read_to + 1 >= seen->head &&
-           seen->head <= above + KEY_QUIET_BLOCKS;
-}
-
 /* --- creation and destruction --- */
 
 static void cancel_round(struct source *source)
 {
     if (source->called)
         rpc_cancel(source->called, source->ticket);
+    if (source->probe.ticket != 0)
+        rpc_cancel(source->rpc, source->probe.ticket);
     source->called = NULL;
+    source->probe = (struct source_probe){};
     drop_commit(source);
 }
 

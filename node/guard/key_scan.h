@@ -18,10 +18,13 @@
 #define STAGGER_NODE_GUARD_KEY_SCAN_H
 
 #include "coord/key_history.h"
+#include "coord/witness.h"
 #include "node/feed/feed.h"
 #include "node/rpc/reply.h"
 #include "node/rpc/rpc.h"
 #include "node/settings/settings.h"
+
+#define KEY_SOURCES_MAX (RPC_ENDPOINTS_MAX + SETTINGS_LIST_MAX)
 
 struct key_scan;
 
@@ -48,6 +51,7 @@ struct key_scan_config {
     void (*found_vote)(void *owner); /* the history has one more */
     /* Returns whether the member counts as a second signer. */
     bool (*found_twin)(void *owner, const struct key_twin *twin);
+    bool (*is_own_node)(void *owner, const char *node_id); /* one of the operator's */
     void (*round_ended)(void *owner);
 };
 
@@ -61,7 +65,6 @@ struct key_scan_wish {
     struct instant own_time;
     bool is_idle;      /* the own node does not answer, and no start waits or has just happened */
     bool awaits_quiet; /* the key has signed elsewhere, and the operator can release it */
-    bool needs_own_commits; /* a round with the own node that was cut short is repeated */
 };
 
 struct key_scan *key_scan_create(const struct key_scan_config *config);
@@ -87,14 +90,24 @@ void key_scan_take_commit(struct key_scan *scan, const struct feed_commit *shown
  * count from `foreign_at`. */
 struct key_sight key_scan_summarize(const struct key_scan *scan, uint64_t foreign_at);
 
-/* Returns whether a witness other than the own node shows new blocks, and the key is in none of the
- * latest KEY_QUIET_BLOCKS. No other witness can have it there either. */
-bool key_scan_shows_no_signer(const struct key_scan *scan);
+/* --- key_probe.c: the sources other than the own node, as witnesses (coord/witness.h) --- */
 
-/* Returns whether the own node has shown the block `head` or a later one, and all its commits above
- * the height `above` were searched. `found` gets the latest signature of the key that it has shown,
- * whose height is 0 if there is none. */
-bool key_scan_find_own_signature(const struct key_scan *scan, uint64_t above, uint64_t head,
-                                 struct key_signature *found);
+struct key_testimony {
+    struct witness_report reports[KEY_SOURCES_MAX];
+    size_t count;
+    struct key_signature signature; /* the key's latest in a commit; only its height and time */
+    struct signing_point voted;
+};
+
+/* Asks each witness who it is, unless that was done within `interval_ms`. One that has shown the
+ * same block for `still_ms` is also asked for its votes and its peers. */
+void key_scan_probe(struct key_scan *scan, int64_t interval_ms, int64_t still_ms);
+
+/* Returns how long ago any witness has answered, or INT64_MAX. */
+int64_t key_scan_measure_unheard_ms(const struct key_scan *scan);
+
+/* Writes what the witnesses have shown, for a request that was made at this zclock_mono(). */
+void key_scan_gather_testimony(const struct key_scan *scan, int64_t asked_ms,
+                               struct key_testimony *shown);
 
 #endif

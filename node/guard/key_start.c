@@ -23,14 +23,20 @@ static int64_t measure_doubt_ms(const struct agent *agent, const struct key_sigh
                                           : key_measure_doubt_ms(sight, key->gate_since_ms, now_ms);
 }
 
+void key_hasten(struct agent *agent)
+{
+    const int64_t until_ms = zclock_mono() + GATE_GAP_MS;
+    if (agent->guard.key.hastes_until_ms < until_ms)
+        agent->guard.key.hastes_until_ms = until_ms;
+}
+
 /* Asks the sources, and returns whether the start has to wait for them. Bars it if the key keeps
  * signing in that time. */
 static bool await_evidence(struct agent *agent)
 {
     struct guard_key *key = &agent->guard.key;
     int64_t now_ms = zclock_mono();
-    if (key->hastes_until_ms < now_ms + GATE_GAP_MS)
-        key->hastes_until_ms = now_ms + GATE_GAP_MS;
+    key_hasten(agent);
     key_ask_sources(agent);
     const struct key_sight sight = guard_get_key_sight(agent);
     int64_t doubt_ms = measure_doubt_ms(agent, &sight);
@@ -87,7 +93,7 @@ void guard_add_key_facts(struct agent *agent, struct start_facts *facts)
             key_scan_retry_sources(key->scan);
         facts->awaits_evidence = await_evidence(agent);
     }
-    facts->awaits_evidence |= !guard_signs_elsewhere(agent) && key_awaits_check_verdict(agent);
+    facts->awaits_evidence |= !key_follow_wait(agent);
     facts->signs_elsewhere = guard_signs_elsewhere(agent);
     facts->has_left_its_state = key->is_local && key->is_in_doubt;
 }
@@ -100,7 +106,8 @@ void guard_note_key_start(struct agent *agent)
     reading.is_running = guard_is_node_seen_running(agent);
     key_end_reading(agent, &reading);
     key_note_start(&key->history);
-    key_prepare_check(agent);
+    key_note_witnessed_start(agent);
+    key_restore_left_lines(agent);
     key->gate_since_ms = key->current_ms = 0;
     key->has_seen_node_run = true;
     key->hastes_until_ms = reading.at_ms + AFTER_START_MS;

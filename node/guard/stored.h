@@ -8,6 +8,8 @@
 
 /* Adds whether the key has signed elsewhere, or is in doubt. */
 void stored_add_key_facts(const char *dir, struct start_facts *facts);
+/* Adds that the node is in maintenance for as long as its start needs a witness (witness.h). */
+void stored_add_wait_facts(const char *dir, struct start_facts *facts);
 
 /* Compares the signing state in this home with the agent's copy. The copy is never called final,
  * since only an agent puts it back. */

@@ -5,6 +5,7 @@
 
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/guard/last_words.h"
 #include "node/guard/refresh.h"
 #include "node/home/halt_settings.h"
@@ -436,7 +437,7 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
         guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent) ||
-        guard_is_on_new_chain(agent)) {
+        guard_awaits_witness(agent) || guard_is_on_new_chain(agent)) {
         reset_evidence(agent);
         return;
     }

@@ -92,12 +92,6 @@ bool config_file_replace(const struct config_file *file, size_t from, size_t to,
     return good || set_write_fault(file->path, fault);
 }
 
-bool config_file_write_like(const struct config_file *like, const char *path, const char *text,
-                            struct fault *fault)
-{
-    return put_file(path, like->path, text, strlen(text)) || set_write_fault(path, fault);
-}
-
 bool config_file_check_writable(const struct config_file *file, struct fault *fault)
 {
     char folder[PATH_MAX];

@@ -22,10 +22,6 @@ MUST_CHECK bool config_file_read(const char *home, const char *name, struct conf
 MUST_CHECK bool config_file_replace(const struct config_file *file, size_t from, size_t to,
                                     const char *text, struct fault *fault);
 
-/* Writes a file durably, with the owner and mode of `like`, so that the node can read it too. */
-MUST_CHECK bool config_file_write_like(const struct config_file *like, const char *path,
-                                       const char *text, struct fault *fault);
-
 /* Checks that this user could rewrite the file: it and its folder are writable, and the new
  * file can get the same owner. */
 MUST_CHECK bool config_file_check_writable(const struct config_file *file, struct fault *fault);

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/node_options.h"
 #include "node/home/config_edit.h"
 #include "proto/base/input.h"
 #include "proto/base/node_config.h"
 
-#define MARK "0 # stagger: no transactions until block "
+#define CLOSED "0"
+#define MARK "# stagger: no transactions until block "
 #define THEN ", then "
 
 /* The node's config.toml, and where its line with the mempool's size is. The caller frees
@@ -29,9 +31,8 @@ static void read_mark(struct config *config)
     char digits[24] = "";
     const char *value = config->file.text + config->value,
                *line_end = config->file.text + config->end;
-    if (strncmp(value, MARK, strlen(MARK)) != 0)
-        return;
-    const char *number = value + strlen(MARK), *original = strstr(number, THEN);
+    const char *number = node_options_skip_mark(value, CLOSED, MARK);
+    const char *original = number ? strstr(number, THEN) : NULL;
     if (!original || original >= line_end || (size_t)(original - number) >= sizeof digits)
         return;
     memcpy(digits, number, (size_t)(original - number));
@@ -82,7 +83,7 @@ bool mempool_close(const char *home, struct height until, struct fault *fault)
     FILE *out = good ? open_memstream(&line, &size) : NULL;
     if (out) {
         size_t before = config.original ? config.original : config.line;
-        fprintf(out, MARK "%" PRIu64 THEN "%.*s", until.n, (int)(config.end - before),
+        fprintf(out, CLOSED " " MARK "%" PRIu64 THEN "%.*s", until.n, (int)(config.end - before),
                 config.file.text + before);
         good = fclose(out) == 0 &&
                config_file_replace(&config.file, config.value, config.end, line, fault);

@@ -55,7 +55,7 @@ ROW(OTHER_VALIDATOR, "other-validator", KEY, "node signs for a different validat
 ROW(KEY_ELSEWHERE, "key-elsewhere", ELSEWHERE, "its key signs elsewhere", SETTLES, SEE("The key signs elsewhere"))
 ROW(KEY_WAS_ELSEWHERE, "key-was-elsewhere", ELSEWHERE, "its key has signed elsewhere", SETTLES, SEE("The key signs elsewhere"))
 ROW(KEY_IN_DOUBT, "key-in-doubt", ELSEWHERE, "its key has signed, and this node seems not to have", SEE("The key signs elsewhere"))
-ROW(SPARE_UNCHECKED, "spare-unchecked", CASE(MESSAGE_NODE, "unchecked"), "node is started, and nothing has checked whether a spare signs", ONCE, .topic = PROBLEM_OF_KEY)
+ROW(SPARE_NOT_RULED_OUT, "spare-not-ruled-out", NODE("witness"), "node is not started, since nothing shows that no spare signs", OF_NODE, AT_ONCE, .topic = PROBLEM_OF_KEY, SEE("The key signs elsewhere"))
 ROW(SIGNING_STATE_UNUSED, "signing-state-unused", CARE("elsewhere"), "its key has signed while its signing state stood still", .topic = PROBLEM_OF_KEY)
 ROW(SIGNING_STATE_FOREIGN, "signing-state-foreign", CARE("key"), "its signing state is far beyond this chain's height", .topic = PROBLEM_OF_KEY)
 ROW(VALIDATOR_UNATTENDED, "validator-unattended", NODE("role"), "node has a validator's key, but the agent is set up for a node that is not a validator", OF_NODE)

@@ -150,6 +150,40 @@ bool reply_consensus(const json_t *result, struct reply_consensus *out, struct f
     return false;
 }
 
+static bool has_vote_of(const json_t *votes, int64_t height, const uint8_t *address)
+{
+    for (uint32_t i = 0; i < json_array_size(votes); i++) {
+        const char *text = json_string_value(json_array_get(votes, i));
+        struct reply_vote vote = {};
+        if (text && parse_vote(text, i, height, &vote) && vote.is_seen &&
+            memcmp(vote.voter, address, REPLY_FINGERPRINT_SIZE) == 0)
+            return true;
+    }
+    return false;
+}
+
+struct reply_step reply_find_latest_vote(const json_t *result, const struct reply_consensus *state,
+                                         const uint8_t address[ADDRESS_SIZE])
+{
+    enum { PREVOTE = 2, PRECOMMIT = 3 };
+    struct fault unused;
+    const json_t *rounds =
+        json_object_get(json_object_get(result, "round_state"), "height_vote_set");
+    struct reply_step latest = {};
+    for (size_t i = 0; i < json_array_size(rounds); i++) {
+        const json_t *votes = json_array_get(rounds, i);
+        const struct field entry = field_top(votes, "height_vote_set", &unused);
+        int32_t round = 0;
+        if (!field_int32(&entry, "round", 0, &round) || (uint32_t)round < latest.round)
+            continue;
+        if (has_vote_of(json_object_get(votes, "precommits"), state->height, address))
+            latest = (struct reply_step){(uint32_t)round, PRECOMMIT};
+        else if (has_vote_of(json_object_get(votes, "prevotes"), state->height, address))
+            latest = (struct reply_step){(uint32_t)round, PREVOTE};
+    }
+    return latest;
+}
+
 static void free_round(struct reply_round *round)
 {
     free(round->prevotes);

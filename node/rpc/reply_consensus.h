@@ -53,4 +53,14 @@ MUST_CHECK bool reply_consensus(const json_t *result, struct reply_consensus *ou
                                 struct fault *fault);
 void reply_consensus_destroy(struct reply_consensus *reply);
 
+/* A vote's place in its height, as a signing state has it: step 2 is a prevote, and 3 a precommit. */
+struct reply_step {
+    uint32_t round, step;
+};
+
+/* Returns the latest vote of this validator in any round of an answer that reply_consensus() has
+ * read into `state`. Its step is 0 if there is none. */
+struct reply_step reply_find_latest_vote(const json_t *result, const struct reply_consensus *state,
+                                         const uint8_t address[ADDRESS_SIZE]);
+
 #endif

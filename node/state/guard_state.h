@@ -6,10 +6,10 @@
 #include <jansson.h>
 
 #include "coord/era.h"
-#include "coord/key_check.h"
 #include "coord/key_history.h"
 #include "coord/start.h"
 #include "coord/verdict.h"
+#include "coord/witness.h"
 #include "node/backup/working_copy.h"
 #include "node/driver/node_log.h"
 #include "node/runtime/runtime.h"
@@ -45,7 +45,7 @@ struct guard_remote_signer {
     uint32_t connections; /* of the signer, since the node's latest block or start */
     int64_t search_ms, previous_search_ms; /* when the two latest searches began */
     enum exit_search search;
-    bool has_caused_exit; /* the latest exit or failed start; a hit of key_check.c counts too */
+    bool has_caused_exit; /* the latest exit or failed start */
 };
 
 /* The search for why the node does not work. The vitals have the failure that it has found. */
@@ -137,50 +137,27 @@ struct key_evidence {
     char member[200];               /* of the group, which ran with the key; "": none */
 };
 
-/* The node owes a look for a spare. That is due from this height, or from this time. */
-struct key_check_debt {
-    struct instant due;  /* 0: none is owed */
-    uint64_t due_height; /* 0: the node's last height is not known */
-    struct instant exited_at;
-    bool listens_first; /* the node has yet to catch up without voting */
-};
-
-/* The first answer of a run of the node that does not catch up. */
-struct key_check_sync {
-    int64_t at_ms;
-    uint64_t height;
-    uint64_t run; /* 0: there is none */
-};
-
-/* The node's own check for a second signer (guard/key_check.c). */
-struct key_check {
-    struct key_check_debt debt; /* it is stored */
-    bool is_removed;            /* config.toml is known not to have the agent's setting */
-    struct fault trouble;       /* why that could not be set; "": it could */
-    bool is_trouble_told;
-    struct key_check_facts facts;
-    struct key_check_sync in_sync;
-    /* These count from when the setting is in place. */
-    bool is_armed;
-    bool has_other_failure; /* the node's log has a different reason for an exit */
-    uint32_t starts, exits, exits_before_hit;
-    uint64_t first_falls, judged_falls;
-    int64_t asks_since_ms; /* only later questions show where the node has made its check */
-};
-
-/* A node that catches up without voting (guard/key_listen.c). */
-struct key_listening {
-    bool is_removed;     /* config.toml is known not to have the agent's setting */
-    uint64_t voting_run; /* which had answered before that was written */
-    struct key_check_sync still;
+/* The wait for evidence that no spare signs, after a maintenance (guard/witness.h). */
+struct key_wait {
+    /* These are stored. */
+    enum witness_stage stage;
+    struct instant stopped; /* when the node was first seen down; 0: not known */
+    struct instant since;   /* the two minutes run from here */
+    bool is_unsaved;
+    /* Only what a witness shows after this counts: the request, or else the agent's start. */
+    struct instant asked;
+    int64_t asked_ms;
+    enum witness_finding last_finding; /* when the latest request has ended */
+    /* These serve guard/key_leftover.c. */
+    int64_t stop_asked_ms;
+    struct fault trouble; /* why the operator's line cannot be put back; "": nothing is wrong */
 };
 
 /* Whether the node's key signs elsewhere (coord/key_history.h). */
 struct guard_key {
     /* These are stored, and so is a part of the history. */
     struct key_evidence evidence;
-    struct key_check check;
-    struct key_listening listening;
+    struct key_wait wait;
     bool is_in_doubt; /* the key has signed, and no signing state shows that the node did */
     bool is_unused_file_accepted; /* by `unpause`, until the signing state rises again */
     bool is_unsaved;

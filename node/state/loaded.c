@@ -22,7 +22,7 @@
 #include "node/home/halt_settings.h"
 #include "node/home/mempool.h"
 #include "node/home/places.h"
-#include "node/home/signer_check.h"
+#include "node/home/left_lines.h"
 #include "proto/base/fnv.h"
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
@@ -62,7 +62,7 @@ static uint64_t fingerprint_settings(const char *home, const char *name)
     uint64_t hash = is_read ? FNV_BASIS : 0;
     for (char *rest = is_read ? file.text : NULL; rest;) {
         const char *line = mempool_find_original_line(strsep(&rest, "\r\n"));
-        line = signer_check_find_original_line(line);
+        line = left_lines_find_original(line);
         line += strspn(line, " \t");
         if (*line && *line != '#' && !is_halt_line(line))
             hash = fnv_add(hash, line, strlen(line) + 1);

@@ -11,6 +11,7 @@
 #include "node/upgrade/upgrade.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
+#include "node/guard/witness.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/permit.h"
 #include "node/status/planned.h"
@@ -405,6 +406,9 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
 {
     enum coord_state state = agent->core.memory.state;
     struct problem down;
+    const char *lack = guard_awaits_witness(agent) ? guard_explain_missing_evidence(agent) : NULL;
+    if (lack)
+        return reason_format("witness", true, "nothing shows that no spare signs: %s", lack);
     if (agent->log.waiting_for[0] && status_is_node_starting(agent))
         return make_reason_from_problem("agent", true, status_explain_start(agent));
     /* No one should start a node that the agent refuses to start. */

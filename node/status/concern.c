@@ -51,6 +51,7 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
     concerns_check_stopped(agent, all);
     concerns_check_node(agent, all);
     concerns_check_signing_file(agent, all);
+    concerns_check_witness(agent, all);
     if (agent_is_follower(agent))
         concerns_check_follower(agent, all);
     concerns_check_validator(agent, all);
@@ -69,7 +70,6 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
         concern_restore_start_time(agent, &all->list[i]);
     sort_by_urgency(all);
     concerns_put_halt_first(agent, all);
-    concerns_explain_listening(agent, all);
     concerns_join_outage(agent, all);
     return all;
 }

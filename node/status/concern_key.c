@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "node/guard/guard.h"
-#include "node/guard/key_listen.h"
+#include "node/guard/witness.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 #include "proto/base/shown.h"
@@ -141,7 +141,8 @@ void concerns_report_key_elsewhere(const struct agent *agent, struct concerns *a
     bool is_returning = planned_returns_from_spare(agent);
     /* Without a maintenance the concern is critical already, and no `unpause` lowers that. */
     bool is_planned = agent_is_in_maintenance(agent) && (is_spare_planned(agent) || is_returning) &&
-                      !guard_does_second_signer_run(agent);
+                      !guard_does_second_signer_run(agent) &&
+                      guard_get_witness_stage(agent) != WITNESS_PAGED;
     struct concern *concern = concern_add(agent, all, is_planned ? MESSAGE_INFO : MESSAGE_CRITICAL,
                                           status_explain_present_key(agent));
     if (is_planned)
@@ -174,42 +175,52 @@ void concerns_check_signing_file(const struct agent *agent, struct concerns *all
                     explain_unused_file(agent));
 }
 
-/* --- a node that listens --- */
+/* --- a start that needs a witness --- */
 
-static bool is_caused_by_listening(const struct concern *concern)
+static struct advice advise_on_word(void)
 {
-    const bool is_of_absence =
-        concern->kind == MESSAGE_HALTED || (CONCERN_OUTAGE_KINDS & 1u << concern->kind);
-    return is_of_absence && concern->level >= MESSAGE_WARNING;
+    return advice_mention(
+        SHELL_LINE("stagger", "unpause", "--force"),
+        "only if no spare runs, and this node has the latest signing state, start "
+        "it on your word");
 }
 
-static void explain_listening(const struct agent *agent, struct problem *problem)
+struct problem status_explain_ended_request(const struct agent *agent)
 {
-    const struct problem own = *problem;
-    problem->step_count = 0;
-    if (key_is_listening_due(agent)) {
-        problem_explain(problem, "the node does not vote until it is level with its peers, so that "
-                                 "it can look for a spare");
-        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "unpause", "--force"),
-                                               "check its peers; only if no spare runs, let it "
-                                               "vote without them"));
-    } else if (key_is_listening_stuck(agent)) {
-        problem_explain(problem, "the node cannot vote, since the agent cannot take its "
-                                 "priv_validator_state_file out of config.toml");
-        problem_advise(problem, advice_say("let the agent write that file and its folder again, or "
-                                           "restore your own line, which follows the comment"));
-    }
-    for (uint32_t i = 0; i < own.step_count; i++)
-        problem_advise(problem, own.steps[i]);
+    struct problem problem =
+        problem_make_because(PROBLEM_SPARE_NOT_RULED_OUT, guard_explain_ended_request(agent));
+    problem_explain(&problem, "the maintenance continues, whatever a witness shows later");
+    problem_advise(&problem,
+                   advice_offer(SHELL_LINE("stagger", "unpause"),
+                                "once a witness works, and any spare is stopped, ask again"));
+    problem_advise(&problem, advise_on_word());
+    return problem;
 }
 
-void concerns_explain_listening(const struct agent *agent, struct concerns *all)
+static struct problem explain_stuck_line(const char *trouble)
 {
-    if (!key_is_node_listening(agent) || guard_signs_elsewhere(agent))
+    struct problem problem = problem_make_because(PROBLEM_SPARE_NOT_RULED_OUT, trouble);
+    problem_explain(&problem, "an earlier release has set a priv_validator_state_file there with "
+                              "which the node cannot vote");
+    problem_advise(&problem, advice_say("let the agent write that file and its folder again, or "
+                                        "restore your own line, which follows the comment"));
+    return problem;
+}
+
+void concerns_check_witness(const struct agent *agent, struct concerns *all)
+{
+    const enum witness_stage stage = guard_get_witness_stage(agent);
+    const char *trouble = agent->guard.key.wait.trouble.text;
+    const char *lack = stage == WITNESS_WAITING ? guard_explain_missing_evidence(agent) : nullptr;
+    if (guard_signs_elsewhere(agent))
         return;
-    for (struct concern *one = all->list; one < all->list + all->count; one++)
-        if (is_caused_by_listening(one)) {
-            explain_listening(agent, &one->problem);
-            return;
-        }
+    if (stage == WITNESS_ENDED || stage == WITNESS_PAGED) {
+        concern_add(agent, all, MESSAGE_CRITICAL, status_explain_ended_request(agent));
+    } else if (stage == WITNESS_INHERITED && *trouble) {
+        concern_add(agent, all, MESSAGE_CRITICAL, explain_stuck_line(trouble));
+    } else if (lack) {
+        struct problem problem = problem_make_because(PROBLEM_SPARE_NOT_RULED_OUT, lack);
+        problem_advise(&problem, advise_on_word());
+        concern_add(agent, all, MESSAGE_INFO, problem)->settle_ms = PROBLEM_NEVER_SENT;
+    }
 }

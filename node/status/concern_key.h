@@ -4,8 +4,11 @@
 
 #include "node/status/concern.h"
 
-/* Adds to the first concern about the validator's absence that its node is kept from voting, and
- * how that ends. The list has to be sorted. */
-void concerns_explain_listening(const struct agent *agent, struct concerns *all);
+/* Explains that a maintenance continues, since its end has got neither evidence nor the operator's
+ * word (node/guard/witness.h). */
+struct problem status_explain_ended_request(const struct agent *agent);
+
+/* Pages for that, and notes a start that still waits with no evidence in sight. */
+void concerns_check_witness(const struct agent *agent, struct concerns *all);
 
 #endif

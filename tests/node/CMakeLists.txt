@@ -110,7 +110,7 @@ stagger_test(test_agreed SOURCES test_agreed.c LIBS stagger_node)
 stagger_test(test_halted SOURCES test_halted.c LIBS stagger_node)
 stagger_test(test_launch_settings SOURCES test_launch_settings.c LIBS stagger_node)
 stagger_test(test_mempool SOURCES test_mempool.c LIBS stagger_node)
-stagger_test(test_signer_check SOURCES test_signer_check.c LIBS stagger_node)
+stagger_test(test_left_lines SOURCES test_left_lines.c LIBS stagger_node)
 if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # gossip is replaced by wrapping its reader
     stagger_test(test_upgrade_store SOURCES test_upgrade_store.c told_node.c journal_sim.c LIBS stagger_node)
     target_link_options(test_upgrade_store PRIVATE "-Wl,--wrap=readiness_read_statement")

@@ -18,7 +18,7 @@
 #include "node/base/disk.h"
 #include "node/base/file.h"
 #include "node/state/loaded.h"
-#include "node/home/signer_check.h"
+#include "node/home/left_lines.h"
 #include "tests/node/desk_world.h"
 
 #define LATE_START_S 3 /* an edit is then too late for the node to have read it */
@@ -112,7 +112,7 @@ static bool has_config_changed(struct loaded earlier, pid_t pid)
     return loaded_has_changed(&earlier, LOADED_CONFIG);
 }
 
-static void the_check_for_a_spare_is_no_change(void **state)
+static void a_line_of_an_earlier_release_is_no_change(void **state)
 {
     struct settings *settings = (struct settings *)desk_agent->settings;
     const char *home = agent_dir(desk_agent);
@@ -126,13 +126,13 @@ static void the_check_for_a_spare_is_no_change(void **state)
     snprintf(folder, sizeof folder, "%s/config", home);
     snprintf(path, sizeof path, "%s/config/config.toml", home);
     assert_int_equal(mkdir(folder, S_IRWXU), 0);
-    write_text(path, CONFIG);
-    assert_true(signer_check_set(home, &fault));
+    write_text(path, "[consensus]\ndouble_sign_check_height = 8 # stagger: for one start; "
+                     "double_sign_check_height = 0\n");
     loaded_poll(&earlier, settings, home, 0, false);
     assert_int_equal(posix_spawn(&pid, program, NULL, NULL, words, environ), 0);
     sleep(LATE_START_S); /* the kernel dates both the process and the file */
 
-    bool is_removed = signer_check_remove(home, &fault);
+    bool is_removed = left_lines_restore(home, &fault);
     bool after_removal = has_config_changed(earlier, pid);
     write_text(path, CONFIG "timeout_commit = \"9s\"\n");
     bool after_edit = has_config_changed(earlier, pid);
@@ -148,7 +148,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_other_contents_are_a_change, desk_begin_open,
                                         desk_end),
-        cmocka_unit_test_setup_teardown(the_check_for_a_spare_is_no_change, desk_begin_open,
+        cmocka_unit_test_setup_teardown(a_line_of_an_earlier_release_is_no_change, desk_begin_open,
                                         desk_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
