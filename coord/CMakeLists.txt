@@ -16,6 +16,7 @@ add_library(stagger_coord STATIC
     filler.c
     follower.c
     group.c
+    home.c
     incident.c
     jail_clock.c
     key.c

@@ -226,12 +226,14 @@ add_library(stagger_node STATIC
     command/setup.c
     command/setup_ask.c
     command/setup_compose.c
-    command/setup_move.c
+    command/setup_follow.c
+    command/setup_node.c
     command/setup_obstacle.c
     command/setup_output.c
     command/setup_role.c
     command/setup_takeover.c
     command/setup_unit.c
+    command/setup_witness.c
     command/setup_write.c
     command/status.c
     command/status_check.c

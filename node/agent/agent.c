@@ -427,8 +427,17 @@ void agent_destroy(struct agent **a)
 
 bool agent_reload(struct agent *agent, const struct settings *settings, struct fault *fault)
 {
+    const bool has_new_witnesses = !settings_same(agent->settings, settings, SETTING_CHAIN_OTHERS);
+    const bool can_reopen_key = !settings_given(settings, SETTING_ACCOUNT_KEY) ||
+                                settings_given(settings, SETTING_ACCOUNT_PASSPHRASE_FILE);
+    if (has_new_witnesses && !can_reopen_key)
+        return fault_set(fault, "without account.passphrase_file, chain.others needs a restart");
     if (!take_limits(agent, settings, fault))
         return false;
     agent_say(agent, LEVEL_INFO, "settings read again: limits and log level have been updated");
+    if (has_new_witnesses) {
+        agent_say(agent, LEVEL_INFO, "chain.others has changed, so the agent begins again");
+        agent_request_restart(agent);
+    }
     return true;
 }

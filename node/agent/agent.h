@@ -17,8 +17,8 @@
  * that was on its way is looked for. Every reason to wait is a sentence with a remedy in `status` and in the log.
  *
  * A stop (SIGTERM, SIGINT) is the end at any moment: what the journal holds is enough. When a turn is under way the agent
- * says so; the next start finishes it. SIGHUP reads the settings again: limits and log level change at once, what
- * cannot change while it runs is said.
+ * says so; the next start finishes it. SIGHUP reads the settings again: limits and log level change at once, new
+ * witnesses make the agent begin again, and what cannot change while it runs is said.
  *
  *   A1 an effect behind PERSIST is carried out only when journal_sync() has returned true.
  *   A2 events reach the core in the order in which the journal has them.
@@ -35,7 +35,8 @@ struct agent;
 struct agent *agent_create(const struct agent_config *config, struct fault *fault);
 void agent_destroy(struct agent **agent);
 
-/* Reads the limits anew from these settings, which replace the ones given before. */
+/* Reads the limits anew from these settings, which replace the ones given before. If chain.others
+ * has changed, the agent begins again, and leaves its node as it is. */
 MUST_CHECK bool agent_reload(struct agent *agent, const struct settings *settings,
                              struct fault *fault);
 

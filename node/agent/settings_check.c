@@ -306,26 +306,41 @@ static void check_group(struct check *check)
     group_list_clear(&list);
 }
 
+static bool might_sign_with_key_file(const struct settings *settings)
+{
+    const char *home = place_home(settings);
+    char key_file[PLACE_MAX];
+    if (!home || settings_role(settings) == ROLE_FOLLOWER || place_signs_remotely(home))
+        return false;
+    place_find_key_file(home, key_file);
+    return disk_allows(key_file, F_OK) || errno != ENOENT;
+}
+
+const char *settings_check_witness(const struct settings *settings)
+{
+    const char *others[SETTINGS_LIST_MAX];
+    if (settings_list(settings, SETTING_CHAIN_OTHERS, others) > 0 ||
+        settings_given(settings, SETTING_GROUP_MEMBERS))
+        return nullptr;
+    if (settings_has_no_witness(settings) || !might_sign_with_key_file(settings))
+        return nullptr;
+    return "no witness could show a spare that signs: name a different node with `stagger setup "
+           "--others URL`, or run `stagger setup --others none` if you will stop any spare "
+           "yourself before `unpause`";
+}
+
 /* Notes what leaves a validator open to a second signer with its key. */
 static void note_second_signer_risks(const struct check *check)
 {
     const struct settings *settings = check->settings;
-    const char *home = place_home(settings);
-    char key_file[PLACE_MAX];
-    if (!home || settings_role(settings) == ROLE_FOLLOWER || place_signs_remotely(home))
-        return;
-    place_find_key_file(home, key_file);
-    if (!disk_allows(key_file, F_OK) && errno == ENOENT)
+    if (!might_sign_with_key_file(settings))
         return;
     if (settings_bool(settings, SETTING_RUNTIME_SIGNS_ON))
         note(check, "runtime.signs_on: the node has a key file and no remote signer "
                     "(priv_validator_laddr), so it is not started while a different node signs: "
                     "the validator would sign twice");
-    if (!settings_given(settings, SETTING_CHAIN_OTHERS) &&
-        !settings_given(settings, SETTING_GROUP_MEMBERS) &&
-        node_options_read_double_sign_check(home) == 0)
-        note_with_command(check, "the agent sees only its own node, and might notice a second signer too late: "
-                    "`stagger setup --others URLS`");
+    if (settings_check_witness(settings))
+        note_with_command(check, settings_check_witness(settings));
 }
 
 static void check_messages(struct check *check)

@@ -57,4 +57,8 @@ uint32_t settings_check(const struct settings *settings, settings_check_tell *te
 uint32_t settings_check_draft(const struct settings *settings, settings_check_tell *tell,
                               void *owner);
 
+/* Returns a static warning with its commands if the node might sign with a key file, and the
+ * settings have neither a witness nor `chain.others = none`. Otherwise returns nullptr. */
+const char *settings_check_witness(const struct settings *settings);
+
 #endif

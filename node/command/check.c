@@ -661,6 +661,8 @@ static json_t *check_host(struct host_check *check, const struct command_call *c
     struct settings *settings = choose_settings(check, call->settings, status);
     if (check->findings[TOPIC_FILES].result == RESULT_NONE)
         check_home(check, settings, status);
+    if (settings_check_witness(settings) && !json_is_false(json_object_get(status, "validator")))
+        add_with_command(check, TOPIC_KEY, RESULT_WARNING, "%s", settings_check_witness(settings));
     describe_key(check, settings, status);
     check_node(check, settings, status);
     check_settings(check, settings, settings_file(call->settings, &is_unnamed));

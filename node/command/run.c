@@ -372,9 +372,9 @@ static const struct command command = {
     COMMAND,
     "Runs the agent: it stays next to one node and takes its turns. `stagger reboot`, `pause`,\n"
     "`hold` and others tell it what to do, and `stagger status` shows what it is doing.\n\n"
-    "SIGHUP reads [limits], agent.log and agent.expected again; other settings need a restart of\n"
-    "the agent. SIGTERM and SIGINT stop the agent, at any moment: the next start finishes what it\n"
-    "was doing.",
+    "SIGHUP reads [limits], chain.others, agent.log and agent.expected again; other settings need\n"
+    "a restart of the agent. SIGTERM and SIGINT stop the agent, at any moment: the next start\n"
+    "finishes what it was doing.",
     obey, .input = &input};
 
 int command_run(int argc, char **argv)

@@ -26,147 +26,9 @@
 
 #define FIRST_REGULAR_UID 1000
 
-/* --- choosing the node --- */
-
-/* Selects the node whose home is `setup->node_home`. It need not be running or have been
- * discovered: a home with config/config.toml is enough. */
-static bool select_node_by_home(struct setup *setup, struct fault *fault)
-{
-    struct host_node *node = &setup->named;
-    char home[HOST_PATH_MAX], path[HOST_PATH_MAX], word[SHELL_TEXT_MAX];
-    bool is_relative = *setup->node_home != '/' && setup->host.root_fd < 0;
-    if (is_relative && getcwd(path, sizeof path)) /* the agent starts in a different folder */
-        text_fit(home, sizeof home, "%s/%s", path, setup->node_home);
-    else
-        snprintf(home, sizeof home, "%s", setup->node_home);
-    for (size_t length = strlen(home); length > 1 && home[length - 1] == '/';)
-        home[--length] = '\0';
-    for (uint32_t i = 0; i < setup->nodes.count; i++)
-        if (host_is_same_folder(&setup->host, setup->nodes.list[i].home, home))
-            setup->node = &setup->nodes.list[i];
-    if (setup->node)
-        return true;
-    bool found = host_read_node_at_home(&setup->host, home, node);
-    host_resolve_path(&setup->host, home, path);
-    if (!found && geteuid() != 0 && access(path, R_OK | X_OK) != 0 && errno == EACCES)
-        return fault_set(fault,
-                         "--node-home: %.200s: this user cannot read it: `sudo stagger setup "
-                         "--node-home %.200s`",
-                         home, shell_quote_word(home, word));
-    if (!found)
-        return fault_set(fault,
-                         "--node-home: %.200s is not the home of a node: %s; without this option, "
-                         "setup searches for the node",
-                         home,
-                         host_has_path(&setup->host, home) ? "it has no config/config.toml"
-                                                           : "there is no such folder");
-    setup->node = node;
-    return true;
-}
-
-/* Returns whether the operator has named a configuration whose agent starts the node itself. The
- * search misses such a node while it is stopped. */
-static bool is_file_of_child(const struct setup *setup)
-{
-    return setup->config_is_named && setup->before && runtime_driver(setup->before)->is_parent;
-}
-
-/* Returns whether the operator can mean this node by its RPC. Many nodes that do not run have the
- * same one, so the node of such a file gives way only to a supervised one with a different RPC. */
-static bool can_url_mean_node(const struct setup *setup, const struct host_node *node)
-{
-    return node->runs || !is_file_of_child(setup) ||
-           ((*node->unit || *node->container) &&
-            !network_is_same_url(node->rpc, settings_text(setup->before, SETTING_CHAIN_NODE)));
-}
-
-/* Returns whether the command line specifies this node by its unit, container, home or RPC. */
-static bool matches_options(const struct setup *setup, const struct host_node *node)
-{
-    const char *unit = settings_text(setup->given, SETTING_SYSTEMD_UNIT);
-    const char *container = settings_text(setup->given, SETTING_DOCKER_CONTAINER);
-    const char *home = settings_text(setup->given, SETTING_PROCESS_HOME);
-    const char *url = settings_is_default(setup->given, SETTING_CHAIN_NODE)
-                          ? NULL
-                          : settings_text(setup->given, SETTING_CHAIN_NODE);
-    return (unit && *node->unit && unit_matches_name(unit, node->unit)) ||
-           (container && strcmp(container, node->container) == 0) ||
-           (home && strcmp(home, node->home) == 0) ||
-           (url && *node->rpc && network_is_same_url(url, node->rpc) &&
-            can_url_mean_node(setup, node));
-}
-
-/* Sets `setup->node` to the node that the existing configuration describes if `configured`, and
- * otherwise to the one on the command line. Returns whether exactly one matches; of several, the
- * last stays set. */
-static bool select_matching_node(struct setup *setup, bool configured)
-{
-    uint32_t meant = 0;
-    for (uint32_t i = 0; i < setup->nodes.count; i++) {
-        const struct host_node *node = &setup->nodes.list[i];
-        if (!(configured ? answers_match_node(setup->before, node) : matches_options(setup, node)))
-            continue;
-        setup->node = node;
-        meant++;
-    }
-    return meant == 1;
-}
-
-/* Sets `setup->node` to a node for which no agent is configured yet. Returns whether there is
- * exactly one. */
-static bool select_node_without_agent(struct setup *setup)
-{
-    char config[HOST_PATH_MAX];
-    uint32_t left = 0;
-    for (uint32_t i = 0; i < setup->nodes.count; i++)
-        if (!instances_find_config(&setup->host, setup->config, &setup->nodes.list[i], config)) {
-            setup->node = &setup->nodes.list[i];
-            left++;
-        }
-    return left == 1;
-}
-
-/* Selects the node to set up: the one on the command line or in the configuration, the only one,
- * the only one without an agent, or the operator's pick. With --node URL it can succeed with
- * `setup->node` NULL. */
-static bool choose_node(struct setup *setup, struct fault *fault)
-{
-    if (setup->node_home)
-        return select_node_by_home(setup, fault);
-    if (select_matching_node(setup, false) || select_matching_node(setup, true))
-        return true;
-    /* The configured node might be stopped, with a home outside the places that are searched. The
-     * search then finds nothing, or only an unused home, such as ~/.sekaid. */
-    const bool has_url = !settings_is_default(setup->given, SETTING_CHAIN_NODE);
-    setup->node = NULL;
-    if (is_file_of_child(setup) || (setup->nodes.count == 0 && setup->before &&
-                                    (!has_url || runtime_driver(setup->before)->is_parent)))
-        setup->node_home = setup_find_configured_home(setup);
-    if (setup->node_home && select_node_by_home(setup, fault))
-        return true;
-    if (setup->node_home && runtime_driver(setup->before)->is_parent &&
-        !setup_check_home_is_there(setup, fault))
-        return false;
-    setup->node_home = NULL;
-    setup->node = setup->nodes.count == 1 ? &setup->nodes.list[0] : NULL;
-    if (setup->nodes.count > 1)
-        return select_node_without_agent(setup) || setup_ask_node(setup, fault);
-    if (setup->node || has_url)
-        return true;
-    if (geteuid() != 0) /* most homes are readable only by their owner */
-        return fault_set(
-            fault,
-            "this user can see no node here: `sudo stagger setup`, or name it with --node-home "
-            "DIR, or its RPC with --node URL");
-    return fault_set(fault, "no node was found; name it with --node-home DIR, or its RPC with "
-                            "--node URL");
-}
-
 /* --- the configuration --- */
 
-/* Reads the present configuration, if any, into `setup->before`. Fails if it is not valid, so that
- * a typo does not cost the operator the file. */
-static bool read_existing_config(struct setup *setup, struct fault *fault)
+bool setup_read_config(struct setup *setup, struct fault *fault)
 {
     setup->before = conf_read(&setup->host, setup->config, &setup->missing, fault);
     if (setup->before || setup->missing)
@@ -176,33 +38,13 @@ static bool read_existing_config(struct setup *setup, struct fault *fault)
                      why.text);
 }
 
-/* Chooses the configuration file if none was specified: the one that this node has, or a new one if
- * the installed file belongs to a different node of this host. */
-static bool choose_config_file(struct setup *setup, struct fault *fault)
-{
-    const struct settings *before = setup->before;
-    if (setup->config_is_named || !setup->node ||
-        (before && instances_config_matches_node(before, setup->node)))
-        return true;
-    if (!instances_find_config(&setup->host, setup->config, setup->node, setup->chosen) &&
-        !setup_find_config_of_moved_node(setup)) {
-        if (!before || !setup_is_config_taken(setup))
-            return true;
-        instances_choose_config_path(&setup->host, setup->config, setup->node, setup->chosen);
-        setup_note_second_agent(setup);
-    }
-    setup->config = setup->chosen;
-    settings_destroy(&setup->before);
-    return read_existing_config(setup, fault);
-}
-
 /* Adds a note for each other node on this host that has no agent. */
 static void note_nodes_without_agent(struct setup *setup)
 {
     char config[HOST_PATH_MAX], home[SHELL_TEXT_MAX];
     for (uint32_t i = 0; i < setup->nodes.count; i++) {
         const struct host_node *node = &setup->nodes.list[i];
-        if (node != setup->node && *node->home &&
+        if (node != setup->node && *node->home && !move_is_home_gone(&setup->host, node->home) &&
             !instances_find_config(&setup->host, setup->config, node, config))
             setup_add_line(setup->notes,
                            "%s in %s is a second node on this host, and has no agent yet: `stagger "
@@ -416,14 +258,16 @@ static bool listens_inside_container(const struct host_node *node)
 
 /* Fills `setup->network` from the node's RPC, or guesses the chain from its files, and sets
  * `setup->same_node`. Adds a note if the node has no RPC. A discovered RPC on a different chain
- * than the node's genesis is noted and ignored. */
-static void probe_node_rpc(struct setup *setup)
+ * than the node's genesis is noted and ignored. Fails if --node is a different node's. */
+static bool probe_node_rpc(struct setup *setup, struct fault *fault)
 {
     const struct answers answers = {
         .node = setup->node, .before = setup->before, .given = setup->given};
     bool named;
     const char *url = answers_choose_rpc_url(&answers, &named);
     network_query_chain(url, named, &setup->network);
+    if (!setup_check_address(setup, url, fault))
+        return false;
     if (!setup->network.answers && setup->node)
         network_guess_chain_kind(&setup->host, setup->node, &setup->network);
     if (!*url && setup->node)
@@ -439,13 +283,14 @@ static void probe_node_rpc(struct setup *setup)
     setup->same_node = answers_match_node(setup->before, setup->node);
     const char *id = setup->node ? setup->node->chain_id : "";
     if (!setup->network.answers || named || !*id || strcmp(id, setup->network.chain_id) == 0)
-        return;
+        return true;
     setup_add_line(
         setup->notes,
         "%s is on the chain %s, but the node's genesis.json says %s: it belongs to a different "
         "node",
         url, setup->network.chain_id, id);
     setup->network = (struct network){.answers = false};
+    return true;
 }
 
 /* Makes `setup->config` an absolute path, by default that of the installed file. `whole` is its
@@ -521,22 +366,14 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
     if (!host_open(&setup->host, setup->root, fault))
         return fault_within(fault, "--root");
     if ((setup->starts && !setup_check_can_hand_over(setup, fault)) ||
-        !read_existing_config(setup, fault))
+        !setup_read_config(setup, fault))
         return false;
     host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
                     &setup->nodes);
     setup_recall_units(setup);
-    setup_look_for_move(setup);
-    if (!choose_node(setup, fault)) {
-        setup_print_search_notes(setup);
+    if (!setup_choose_node(setup, fault) || !setup_settle_unit(setup, fault) ||
+        !check_config_size(setup, fault) || !probe_node_rpc(setup, fault))
         return false;
-    }
-    if (!choose_config_file(setup, fault) || !setup_follow_move(setup, fault) ||
-        !setup_settle_unit(setup, fault))
-        return false;
-    if (!check_config_size(setup, fault))
-        return false;
-    probe_node_rpc(setup);
     setup_print_detected_node(setup);
     if (*setup->network.obstacle)
         return fault_set(fault, "%s", setup->network.obstacle);
@@ -572,6 +409,8 @@ static bool run_setup_steps(struct setup *setup, struct fault *fault)
         setup_check_config(setup);
     if (!write)
         setup_preview_files(setup);
+    else if (!setup->starts && setup->faults == 0)
+        setup_load_witnesses(setup);
     finish_setup(setup, fault);
     return true;
 }
@@ -581,20 +420,21 @@ static bool run_way_back(struct setup *setup, struct fault *fault)
 {
     if (!host_open(&setup->host, setup->root, fault))
         return fault_within(fault, "--root");
-    if (!setup_check_can_hand_over(setup, fault) || !read_existing_config(setup, fault))
+    if (!setup_check_can_hand_over(setup, fault) || !setup_read_config(setup, fault))
         return false;
     host_find_nodes(&setup->host, settings_text(setup->given, SETTING_DOCKER_SOCKET),
                     &setup->nodes);
     setup_recall_units(setup);
     if (setup->node_home &&
-        (!select_node_by_home(setup, fault) || !choose_config_file(setup, fault)))
+        (!setup_select_named_home(setup, fault) || !setup_select_config(setup, fault)))
         return false;
     if (!setup->before ||
-        (setup->node && !instances_config_matches_node(setup->before, setup->node)))
+        (setup->node && !instances_config_matches_node(&setup->host, setup->before, setup->node)))
         return fault_set(fault, "--give-back: no agent has been set up for %.250s",
                          setup->node ? setup->node->home : setup->config);
-    if (!setup->node && !select_matching_node(setup, true))
-        setup->node = NULL;
+    for (uint32_t i = 0; !setup->node && i < setup->nodes.count; i++)
+        if (instances_config_matches_node(&setup->host, setup->before, &setup->nodes.list[i]))
+            setup->node = &setup->nodes.list[i];
     setup_choose_paths(setup);
     setup->status = setup_give_back(setup, fault);
     if (setup->json)
@@ -628,6 +468,7 @@ static int run_setup(struct command_call *call)
 {
     struct setup *setup = call->wishes;
     char config[HOST_PATH_MAX];
+    setup->accepts_jobs = setup->yes;
     setup->yes |= setup->json;
     setup->given = call->settings;
     setup->config = call->config;
@@ -667,7 +508,9 @@ static void free_setup(void *wishes)
 /* --- the command line --- */
 
 static const struct command_option options[] = {
-    {"yes", NULL, "use the default for every question", .at = offsetof(struct setup, yes)},
+    {"yes", NULL,
+     "use the default for every question; with --start, accept jobs that stop or start the old unit",
+     .at = offsetof(struct setup, yes)},
     {"start", NULL,
      "also start the agent; if it is to run the node, take that from its old unit, and wait until "
      "it signs",
@@ -677,7 +520,8 @@ static const struct command_option options[] = {
      .at = offsetof(struct setup, gives_back)},
     {"dry-run", NULL, "show what would be written or done, and change nothing",
      .at = offsetof(struct setup, dry_run)},
-    {"json", NULL, "print JSON; asks no questions, like --yes", .at = offsetof(struct setup, json)},
+    {"json", NULL, "print JSON, and use the default for every question",
+     .at = offsetof(struct setup, json)},
     {"tighten", NULL,
      "give a host that was set up earlier the confinement and file rights of a new installation",
      .at = offsetof(struct setup, tighten)},
@@ -687,7 +531,7 @@ static const struct command_option options[] = {
     {"protect-config", NULL,
      "do nothing but make the configuration root's; anyone who could read it still can",
      .at = offsetof(struct setup, protects_config)},
-    {"node-home", "DIR", "home of the node, if this host has several",
+    {"node-home", "DIR", "home of the node, if this host has several or the home has moved",
      offsetof(struct setup, node_home), .take = take_filled},
     {"import", "FILE",
      "mnemonic or private key of the validator's account, to be stored encrypted; delete FILE "

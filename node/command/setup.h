@@ -1,8 +1,10 @@
 /* The state that the files of `stagger setup` share:
  *
- *     setup.c        the options, the choice of the node, and the order of the steps
+ *     setup.c        the options, and the order of the steps
  *     setup_ask.c    questions to the person at the terminal
- *     setup_move.c   follows a home that has moved
+ *     setup_node.c   chooses the node and its configuration (coord/home.h)
+ *     setup_follow.c gives a configuration the new home of its node
+ *     setup_witness.c   lets a running agent load its new witnesses
  *     setup_unit.c   settles which unit is the node's
  *     setup_obstacle.c  what prevents the set-up, or --start
  *     setup_write.c  writes the files, and checks them as the agent's user
@@ -13,6 +15,7 @@
 #ifndef STAGGER_NODE_COMMAND_SETUP_H
 #define STAGGER_NODE_COMMAND_SETUP_H
 
+#include "coord/home.h"
 #include "node/base/exit_status.h"
 #include "node/setup/answers.h"
 #include "node/setup/key.h"
@@ -23,10 +26,12 @@
 
 #define SETUP "setup"
 #define SETUP_ANSWER_MAX 512
+static constexpr size_t SETUP_ADVICE_MAX = 1500;
 
 struct setup {
     /* options; NULL: not given */
     bool yes, dry_run, json, tighten, protects_config, starts, gives_back, allows_all_units;
+    bool accepts_jobs; /* by --yes itself: --json asks nothing, but is no yes to those */
     const char *root, *node_home, *user_name, *import;
     const char *config; /* its path on the host, without --root */
     bool config_is_named;
@@ -37,6 +42,7 @@ struct setup {
     struct host_nodes nodes;
     struct host_node named;       /* the node of --node-home, if it was not discovered */
     const struct host_node *node; /* NULL: none, only an RPC was named */
+    struct home_facts facts;
     struct network network;
     struct found_role role;
     struct settings *before, *after;
@@ -60,12 +66,17 @@ struct setup {
     uint32_t faults;
     struct fault obstacle; /* why --start is refused; "": it is not */
     bool is_start_harmful; /* and so would be the single commands that do the same */
+    bool is_in_force;      /* the running agent has loaded all that was changed */
     bool accepts_halt;     /* of the chain, while the node restarts */
     json_t *changes;       /* lines: what was written, made, or would be */
     json_t *differences, *notes, *next;
     json_t *steps;              /* of --start or --give-back */
     enum command_status status; /* of those steps */
 };
+
+/* Reads `setup->config`, if it exists, into `setup->before`. Fails if it is not valid, so that a
+ * typo does not cost the operator the file. */
+MUST_CHECK bool setup_read_config(struct setup *setup, struct fault *fault);
 
 /* --- setup_ask.c: --yes asks nothing; false means no terminal, or a wrong answer --- */
 
@@ -74,8 +85,8 @@ MUST_CHECK bool setup_ask_node(struct setup *setup, struct fault *fault);
 /* Asks for the unit of a node that runs inside a service which might not be its own. With --yes it
  * fails, and says what was seen. */
 MUST_CHECK bool setup_ask_unit(struct setup *setup, struct fault *fault);
-/* Asks for the settings that are not set yet: whether the agent replaces cosmovisor, other nodes'
- * RPC, and the hours in which the node can go down. With --yes it asks nothing. */
+/* Asks for the settings that are not set yet: whether the agent replaces cosmovisor, its
+ * witnesses, and the hours in which the node can go down. With --yes it asks nothing. */
 MUST_CHECK bool setup_ask_settings(struct setup *setup, struct fault *fault);
 /* Asks whether the agent's user is to control all units, and sets `setup->allows_all_units`. With
  * --yes, --dry-run or no terminal it asks nothing. */
@@ -84,28 +95,41 @@ void setup_ask_all_units(struct setup *setup);
  * the answer is "later". With --yes, --dry-run or --import it asks nothing. */
 MUST_CHECK bool setup_ask_key(struct setup *setup, struct fault *fault);
 /* Asks whether to write the configuration, and stores the answer in *go. With --yes, or if nothing
- * differs, it asks nothing and leaves *go as it is. Returns false if there is no terminal. */
+ * but --others differs, it leaves *go as it is. Returns false if there is no terminal. */
 MUST_CHECK bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault);
 
-/* --- setup_move.c --- */
+/* --- setup_node.c --- */
 
-/* Forgets the homes that moved nodes have left behind, and sets `setup->node_home` if the
- * configured node is known to have moved. Call it before a node is chosen. */
-void setup_look_for_move(struct setup *setup);
-/* Writes the configuration of the node that has moved to the chosen home into `setup->chosen`.
- * Returns false if there is none. */
-bool setup_find_config_of_moved_node(struct setup *setup);
-/* Returns whether `setup->before` belongs to a different node that this host still has. */
-bool setup_is_config_taken(const struct setup *setup);
-/* Adds a note if the node for which `setup->chosen` is created might be one that is moving. */
-void setup_note_second_agent(struct setup *setup);
-/* Returns the home in `setup->before`, or a copy without an agent in which its node runs now. It
- * can be NULL. */
-const char *setup_find_configured_home(const struct setup *setup);
-/* Fails if the home in `setup->before` is gone, unless the operator sets a different driver. */
-MUST_CHECK bool setup_check_home_is_there(const struct setup *setup, struct fault *fault);
-/* Gives `setup->before` the new home, if the node has moved. Fails if its home is gone. */
-MUST_CHECK bool setup_follow_move(struct setup *setup, struct fault *fault);
+/* Sets `setup->node`, and makes `setup->config` and `setup->before` those of its agent. The node is
+ * NULL if only its RPC is known. */
+MUST_CHECK bool setup_choose_node(struct setup *setup, struct fault *fault);
+/* Sets `setup->node` to that of --node-home. A home with config/config.toml is enough. */
+MUST_CHECK bool setup_select_named_home(struct setup *setup, struct fault *fault);
+/* Switches to the configuration that has the node, its node key or its unit, unless the operator
+ * has named one. */
+MUST_CHECK bool setup_select_config(struct setup *setup, struct fault *fault);
+/* Checks that `setup->network`, the answer at `url`, is that of the configured node. A different
+ * node's answer fails the check with --node, and is otherwise noted and forgotten. */
+MUST_CHECK bool setup_check_address(struct setup *setup, const char *url, struct fault *fault);
+
+/* --- setup_follow.c --- */
+
+/* Gives `setup->before` the home of `setup->node`, and notes what still has the old one. */
+MUST_CHECK bool setup_follow_home(struct setup *setup, struct fault *fault);
+/* Writes what lets the agent of `config` follow from one home to another, and returns it. */
+const char *setup_advise_move(const struct setup *setup, const char *config, const char *from,
+                              const char *to, char text[SETUP_ADVICE_MAX]);
+
+/* --- setup_witness.c --- */
+
+/* Writes the node's `[statesync] rpc_servers` as a value for chain.others; "" if it has none. */
+void setup_offer_witnesses(const struct setup *setup, char urls[SETUP_ANSWER_MAX]);
+/* Returns whether the operator has passed --others for an existing configuration, and the new one
+ * differs in nothing else. */
+bool setup_changes_only_witnesses(const struct setup *setup);
+/* Lets a running agent load the written chain.others, if it has a different value, and waits for
+ * that. Sets `setup->is_in_force`. */
+void setup_load_witnesses(struct setup *setup);
 
 /* --- setup_obstacle.c: both need `setup->after`, and come before anything is written --- */
 

@@ -11,15 +11,16 @@
 #include "proto/base/input.h"
 #include "proto/base/shown.h"
 #include "proto/base/text.h"
+#include "proto/base/url_secret.h"
 
 /* Prints the reason and the question, and reads one line from the terminal. An empty line gives
  * `fallback`. */
 static bool prompt_with_default(const char *reason, const char *question, const char *fallback,
                                 char answer[SETUP_ANSWER_MAX], struct fault *fault)
 {
-    char text[1024];
+    char text[4096];
     struct secret line SECRET_WIPED = SECRET_NONE;
-    snprintf(text, sizeof text, "\n%s\n%s [%s]: ", reason, question, fallback);
+    snprintf(text, sizeof text, "\n%s\n%s [%s]: ", reason, question, url_copy_shown(fallback).text);
     (void)fflush(stdout);
     if (!prompt_line(text, true, &line, fault))
         return fault_set(fault, "there is no terminal to ask questions on; --yes uses the "
@@ -43,15 +44,17 @@ static bool apply_answer(struct setup *setup, enum setting setting, const char *
     return good && settings_read_flag(setup->given, setting, answer, fault);
 }
 
-/* Asks for a setting until the answer is valid. "none" and "always" leave it unset. */
+/* Asks for a setting until the answer is valid. The answer `unset`, if that is not NULL, leaves it
+ * unset. */
 static bool ask_setting(struct setup *setup, enum setting setting, const char *reason,
-                        const char *question, const char *fallback, struct fault *fault)
+                        const char *question, const char *fallback, const char *unset,
+                        struct fault *fault)
 {
     char answer[SETUP_ANSWER_MAX];
     for (;;) {
         if (!prompt_with_default(reason, question, fallback, answer, fault))
             return false;
-        if (strcmp(answer, "none") == 0 || strcmp(answer, "always") == 0)
+        if (unset && strcmp(answer, unset) == 0)
             return true;
         if (apply_answer(setup, setting, answer, fault))
             return true;
@@ -90,7 +93,7 @@ bool setup_ask_unit(struct setup *setup, struct fault *fault)
         "that unit show that it is the node's",
         (long)node->pid, node->seen_unit);
     if (!setup->yes && ask_setting(setup, SETTING_SYSTEMD_UNIT, seen,
-                                   "Which unit runs the node, or `none`?", "none", fault))
+                                   "Which unit runs the node, or `none`?", "none", "none", fault))
         return true;
     return fault_set(fault,
                      "%s. If it is, add `--systemd-unit %.80s`; if the node was started by hand, "
@@ -105,10 +108,28 @@ static bool is_setting_unset(const struct setup *setup, enum setting setting)
            (!setup->before || settings_is_default(setup->before, setting));
 }
 
+/* Asks for chain.others. An empty answer takes the offered nodes or leaves it unset, and is never
+ * `none`. */
+static bool ask_for_witness(struct setup *setup, struct fault *fault)
+{
+    char offered[SETUP_ANSWER_MAX], reason[SETUP_ANSWER_MAX];
+    setup_offer_witnesses(setup, offered);
+    text_fit(
+        reason, sizeof reason,
+        "A witness is a different node, such as a public one, that shows the agent the chain "
+        "while yours is down.\nWithout one, a validator's `pause` is refused, unless you answer "
+        "`none`: you then stop any spare yourself\nbefore `unpause`.%s",
+        *offered ? " The default is from rpc_servers in the node's config.toml." : "");
+    return ask_setting(setup, SETTING_CHAIN_OTHERS, reason,
+                       "RPC of witnesses, separated by commas, `none` or `later`?",
+                       *offered ? offered : "later", "later", fault);
+}
+
 bool setup_ask_settings(struct setup *setup, struct fault *fault)
 {
     const struct host_node *node = setup->node;
-    if (setup->yes || (setup->starts && setup->same_node))
+    const bool has_others = !settings_is_default(setup->given, SETTING_CHAIN_OTHERS);
+    if (setup->yes || (setup->same_node && (setup->starts || has_others)))
         return true;
     if (node && node->cosmovisor && node->keeper == KEEPER_UNIT && !setup->same_node &&
         settings_is_default(setup->given, SETTING_RUNTIME_DRIVER) &&
@@ -117,20 +138,15 @@ bool setup_ask_settings(struct setup *setup, struct fault *fault)
             "cosmovisor runs this node. `process`: the agent replaces it, uses the same folders, "
             "and can install\nversions in turns. `systemd`: cosmovisor stays, and turns stop and "
             "start its unit.",
-            "process or systemd?", "process", fault))
+            "process or systemd?", "process", NULL, fault))
         return false;
-    if (is_setting_unset(setup, SETTING_CHAIN_OTHERS) &&
-        !ask_setting(
-            setup, SETTING_CHAIN_OTHERS,
-            "While your node is down, the agent reads the chain from other nodes. It also compares "
-            "yours with them.",
-            "RPC of other nodes, separated by commas?", "none", fault))
+    if (is_setting_unset(setup, SETTING_CHAIN_OTHERS) && !ask_for_witness(setup, fault))
         return false;
     return !is_setting_unset(setup, SETTING_LIMITS_HOURS) ||
            ask_setting(setup, SETTING_LIMITS_HOURS,
                        "A turn can come at any hour, and takes the node down for some minutes.",
                        "At which hours (UTC) is that allowed, such as 22:00-04:00?", "always",
-                       fault);
+                       "always", fault);
 }
 
 void setup_ask_all_units(struct setup *setup)
@@ -188,7 +204,8 @@ bool setup_ask_key(struct setup *setup, struct fault *fault)
 bool setup_ask_to_write(struct setup *setup, bool *go, struct fault *fault)
 {
     char answer[SETUP_ANSWER_MAX] = "";
-    if (setup->yes || json_array_size(setup->differences) == 0)
+    if (setup->yes || json_array_size(setup->differences) == 0 ||
+        setup_changes_only_witnesses(setup))
         return true;
     do {
         if (!prompt_with_default("Nothing has been written yet.", "Write it?", "yes", answer,

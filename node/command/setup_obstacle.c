@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/base/prompt.h"
 #include "node/base/shell.h"
 #include "node/base/stderr.h"
 #include "node/command/setup.h"
@@ -10,6 +11,7 @@
 #include "node/home/places.h"
 #include "node/setup/handover.h"
 #include "node/setup/instances.h"
+#include "node/setup/jobs.h"
 #include "node/setup/node_binary.h"
 #include "node/setup/node_unit.h"
 #include "node/setup/shell_words.h"
@@ -165,21 +167,16 @@ static bool has_other_agent_key(const struct settings *settings, const void *con
 static bool find_agent_with_key(struct copy_search *search)
 {
     struct setup *setup = search->setup;
-    char installed[HOST_PATH_MAX], line[SHELL_TEXT_MAX];
+    char installed[HOST_PATH_MAX], advice[SETUP_ADVICE_MAX];
     (void)settings_installed(installed);
     if (!instances_search(&setup->host, setup->config, has_other_agent_key, &search,
                           search->config) &&
         !instances_search(&setup->host, installed, has_other_agent_key, &search, search->config))
         return false;
-    struct shell_line move =
-        SHELL_LINE("stagger", "setup", "--config", search->config, "--process-home", search->home);
-    if (setup->node && *setup->node->rpc) { /* A fresh home can have different ports. */
-        shell_add_word(&move, "--node");
-        shell_add_word(&move, setup->node->rpc);
-    }
     if (search->is_new_agent)
-        setup_add_line(setup->notes, "if that node is moving here, `%s` points its agent here",
-                       shell_write_line(&move, line));
+        setup_add_line(
+            setup->notes, "if that node is moving here, %s",
+            setup_advise_move(setup, search->config, search->other, search->home, advice));
     (void)fault_set(&setup->obstacle,
                     "the agent of %.80s has the same validator key in %.100s, and a boot could "
                     "start both nodes: keep the key in only one of the homes",
@@ -330,6 +327,41 @@ static void find_dependants(struct setup *setup)
     json_decref(units);
 }
 
+/* --- jobs that use the old unit --- */
+
+/* Returns whether the operator accepts the jobs, by --yes or in a terminal. A dry run assumes a yes
+ * from a person who could be asked. */
+static bool ask_to_accept_jobs(const struct setup *setup, const json_t *jobs)
+{
+    if (setup->accepts_jobs)
+        return true;
+    if (!setup->starts || setup->json || !prompt_has_terminal())
+        return false;
+    if (setup->dry_run)
+        return true;
+    for (size_t i = 0; i < json_array_size(jobs); i++)
+        printf("warning: %s\n", in_list(jobs, i));
+    (void)fflush(stdout);
+    return prompt_ask_to_continue();
+}
+
+/* Looks for jobs that stop or start a unit which the take-over is going to bar. A job that ignores
+ * the refused stop would go on to move the data of a running node. */
+static void find_jobs_of_old_units(struct setup *setup)
+{
+    json_auto_t *units = list_old_units(setup);
+    json_auto_t *jobs = json_array();
+    for (size_t i = 0; i < json_array_size(units); i++)
+        if (handover_read_bar(&setup->host, in_list(units, i)) != TAKEOVER_WHOLLY_BARRED)
+            jobs_note_users_of_unit(&setup->host, in_list(units, i), jobs);
+    for (size_t i = 0; i < json_array_size(jobs); i++)
+        setup_add_line(setup->notes, "warning: %s", in_list(jobs, i));
+    if (json_array_size(jobs) > 0 && !ask_to_accept_jobs(setup, jobs))
+        (void)fault_set(&setup->obstacle,
+                        "a job stops or starts the node's old unit: let it use the agent's pause "
+                        "and unpause instead, turn it off, or pass --yes");
+}
+
 /* --- all of them --- */
 
 static bool check_unit_lasts(struct setup *setup, struct fault *fault)
@@ -360,6 +392,8 @@ bool setup_check_obstacles(struct setup *setup, struct fault *fault)
                               find_operators_dropin(setup) || find_sidecar_of_script(setup);
     if (!setup->is_start_harmful)
         find_dependants(setup);
+    if (!*setup->obstacle.text)
+        find_jobs_of_old_units(setup);
     if (!*setup->obstacle.text)
         return true;
     if (!setup->starts && !is_second_agent) {

@@ -292,8 +292,9 @@ static void add_preparing_commands(struct setup *setup)
 static void add_service_commands(struct setup *setup)
 {
     const struct host_node *node = setup->node;
-    bool is_in_force =
-        setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup);
+    const bool is_in_force =
+        setup->is_in_force ||
+        (setup->before && json_array_size(setup->changes) == 0 && is_agent_running(setup));
     note_unbarred_units(setup, !is_in_force && agent_takes_over(setup) ? node->unit : "");
     add_unbar_commands(setup);
     if (is_in_force)

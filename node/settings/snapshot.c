@@ -144,5 +144,5 @@ bool settings_apply_snapshot(struct settings *settings, const json_t *snapshot,
 bool setting_is_live(enum setting setting)
 {
     return strcmp(setting_row(setting)->section, "limits") == 0 || setting == SETTING_AGENT_LOG ||
-           setting == SETTING_AGENT_EXPECTED;
+           setting == SETTING_AGENT_EXPECTED || setting == SETTING_CHAIN_OTHERS;
 }

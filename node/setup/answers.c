@@ -42,7 +42,7 @@ static const char *get_discovered_value(const struct host_node *node, enum runti
 bool answers_match_node(const struct settings *before, const struct host_node *node)
 {
     if (!is_setting_set(before, SETTING_RUNTIME_DRIVER))
-        return false;
+        return !node && is_setting_set(before, SETTING_CHAIN_NODE);
     const struct runtime_driver *driver = runtime_driver(before);
     const struct runtime_setting *first = &driver->settings[0];
     const char *text = driver->names_node ? settings_text(before, first->setting) : NULL;

@@ -28,7 +28,7 @@ struct answers {
 
 /* Returns whether the old configuration, which can be NULL, is for this node: it has the same unit,
  * container or home. One whose runtime.driver identifies no node always matches; one without a
- * driver never does. */
+ * driver does so only if it has an RPC and there is no node. */
 bool answers_match_node(const struct settings *before, const struct host_node *node);
 
 /* Returns the runtime driver that is to stop and start the node: the one on the command line, else

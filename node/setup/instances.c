@@ -8,9 +8,13 @@
 #include "node/setup/answers.h"
 #include "node/setup/conf.h"
 
-bool instances_config_matches_node(const struct settings *settings, const struct host_node *node)
+bool instances_config_matches_node(const struct host *host, const struct settings *settings,
+                                   const struct host_node *node)
 {
     const char *url = settings_text(settings, SETTING_CHAIN_NODE);
+    const char *home = settings_text(settings, SETTING_PROCESS_HOME);
+    if (home && *node->home)
+        return host_is_same_folder(host, home, node->home);
     if (!runtime_driver(settings)->names_node)
         return url && *node->rpc && network_is_same_url(url, node->rpc);
     return answers_match_node(settings, node);
@@ -41,15 +45,22 @@ bool instances_search(const struct host *host, const char *installed, instances_
     return found;
 }
 
-static bool is_for_node(const struct settings *settings, const void *node)
+struct node_on_host {
+    const struct host *host;
+    const struct host_node *node;
+};
+
+static bool is_for_node(const struct settings *settings, const void *context)
 {
-    return instances_config_matches_node(settings, node);
+    const struct node_on_host *sought = context;
+    return instances_config_matches_node(sought->host, settings, sought->node);
 }
 
 bool instances_find_config(const struct host *host, const char *installed,
                            const struct host_node *node, char config[HOST_PATH_MAX])
 {
-    return instances_search(host, installed, is_for_node, node, config);
+    return instances_search(host, installed, is_for_node, &(struct node_on_host){host, node},
+                            config);
 }
 
 void instances_choose_config_path(const struct host *host, const char *installed,

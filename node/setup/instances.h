@@ -9,8 +9,10 @@
 #include "node/setup/host.h"
 #include "node/settings/settings.h"
 
-/* Returns whether the configuration is for this node and no other. */
-bool instances_config_matches_node(const struct settings *settings, const struct host_node *node);
+/* Returns whether the configuration is for this node and no other: by the home if both have one,
+ * and otherwise by the unit, the container or the RPC. */
+bool instances_config_matches_node(const struct host *host, const struct settings *settings,
+                                   const struct host_node *node);
 
 typedef bool instances_test_fn(const struct settings *settings, const void *context);
 

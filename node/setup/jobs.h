@@ -9,4 +9,8 @@
  * NULL. */
 void jobs_note_restarts(const struct host *host, const struct host_node *node, json_t *notes);
 
+/* Does the same for each job that stops or starts this unit, even within a turn. The sentence says
+ * what the job would do once the unit is barred (handover.h). */
+void jobs_note_users_of_unit(const struct host *host, const char *unit, json_t *notes);
+
 #endif

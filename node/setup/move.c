@@ -1,4 +1,4 @@
-/* Recognises a moved home, and replaces its old path by the new one (move.h). */
+/* Tells nodes apart, and replaces the old path of a moved home by the new one (move.h). */
 #include "node/setup/move.h"
 
 #include <assert.h>
@@ -50,6 +50,11 @@ static const char *name_validator_key(const struct host *host, const char *home,
     return name_node_file(host, home, "priv_validator_key_file", KEY_FILE, path);
 }
 
+const char *move_name_node_key(const struct host *host, const char *home, char path[HOST_PATH_MAX])
+{
+    return name_node_file(host, home, "node_key_file", "config/node_key.json", path);
+}
+
 static void wipe_text(char *text)
 {
     if (text)
@@ -62,8 +67,7 @@ static void hash_node_key(const struct host *host, const char *home, char hash[H
 {
     uint8_t bytes[SHA256_DIGEST_LENGTH];
     char path[HOST_PATH_MAX];
-    char *text = host_read_text(
-        host, name_node_file(host, home, "node_key_file", "config/node_key.json", path));
+    char *text = host_read_text(host, move_name_node_key(host, home, path));
     size_t size = 0;
     for (const char *at = text; at && *at; at++)
         if (!strchr(" \t\r\n", *at))
@@ -197,35 +201,82 @@ bool move_is_home_gone(const struct host *host, const char *home)
     return is_missing(host, home, "/config") && is_missing(host, home, "/cosmovisor");
 }
 
-static bool is_same_node(const struct host *host, const struct settings *settings, const char *home)
+struct move_keys move_find_keys(const struct host *host, const struct settings *settings,
+                                const char *new_home, bool is_meant)
 {
     const char *old = settings_text(settings, SETTING_PROCESS_HOME);
-    const struct node_marks found = read_marks_of_home(host, home);
-    struct node_marks own = read_marks_of_home(host, old);
+    if (!old || !*new_home)
+        return (struct move_keys){};
+    const struct node_marks own = read_marks_of_home(host, old);
+    const struct node_marks found = read_marks_of_home(host, new_home);
     json_auto_t *agent = parse_and_wipe(read_agent_file(host, settings, "agent.json"));
-    char *record = *own.node_key ? NULL : read_agent_file(host, settings, RECORD_NAME);
-    if (record && strcspn(record, "\r\n") == HASH_TEXT - 1)
-        text_fit(own.node_key, HASH_TEXT, "%.*s", HASH_TEXT - 1, record);
+    char key[HASH_TEXT], *record = read_agent_file(host, settings, RECORD_NAME);
+    const bool is_recorded = record && strcspn(record, "\r\n") == HASH_TEXT - 1;
+    text_fit(key, sizeof key, "%.*s", HASH_TEXT - 1, is_recorded ? record : own.node_key);
     free(record);
+    struct move_keys keys = {.is_in_old_home = *key && strcmp(key, own.node_key) == 0};
     if (do_marks_differ(recall_chain_id(agent, settings, &own), found.chain_id) ||
         has_other_validator(agent, &own, &found))
-        return false;
-    return *own.node_key && *found.node_key ? strcmp(own.node_key, found.node_key) == 0
-                                            : move_is_home_gone(host, old);
+        return keys;
+    if (*key)
+        keys.is_in_new_home = strcmp(key, found.node_key) == 0;
+    else if (is_missing(host, old, "/config/config.toml"))
+        keys.is_in_new_home =
+            is_meant || is_same_address(found.validator, in_text(agent, "validator"));
+    return keys;
 }
 
-bool move_is_earlier_copy(const struct host *host, const struct settings *settings,
-                          const char *old_home)
+/* Writes the peer id of the home's node, which is the address of its node key; or "". */
+static void read_node_id(const struct host *host, const char *home, char id[MARK_MAX])
 {
-    const struct node_marks own =
-        read_marks_of_home(host, settings_text(settings, SETTING_PROCESS_HOME));
-    const struct node_marks found = read_marks_of_home(host, old_home);
+    constexpr size_t HALF = 32; /* An Ed25519 key is stored as its seed and its public key. */
+    constexpr size_t ID_BYTES = 20;
+    uint8_t pair[BASE64_BYTES(BASE64_TEXT(2 * HALF))], hash[SHA256_DIGEST_LENGTH];
+    char path[HOST_PATH_MAX];
+    size_t size = 0;
+    json_auto_t *key =
+        *home ? parse_and_wipe(host_read_text(host, move_name_node_key(host, home, path)))
+              : nullptr;
+    const char *value = in_text(json_object_get(key, "priv_key"), "value");
+    *id = '\0';
+    if (base64_decode(value, strlen(value), pair, sizeof pair, &size) && size == 2 * HALF &&
+        SHA256(pair + HALF, HALF, hash))
+        hex_encode(hash, ID_BYTES, id);
+    OPENSSL_cleanse(pair, sizeof pair);
+}
+
+bool move_has_node_id(const struct host *host, const char *home)
+{
+    char id[MARK_MAX];
+    read_node_id(host, home, id);
+    return *id != '\0';
+}
+
+static bool do_addresses_differ(const char *one, const char *other)
+{
+    return *one && *other && !is_same_address(one, other);
+}
+
+bool move_is_stranger_to_home(const struct host *host, const char *home,
+                              const struct network *answer, bool is_strict)
+{
+    char id[MARK_MAX];
+    read_node_id(host, home, id);
+    if (do_addresses_differ(id, answer->node_id))
+        return true;
+    if (!*home || !is_strict)
+        return false;
+    const struct node_marks marks = read_marks_of_home(host, home);
+    return do_addresses_differ(marks.validator, answer->validator) ||
+           do_marks_differ(marks.chain_id, answer->chain_id);
+}
+
+bool move_is_stranger_to_agent(const struct host *host, const struct settings *settings,
+                               const struct network *answer)
+{
     json_auto_t *agent = parse_and_wipe(read_agent_file(host, settings, "agent.json"));
-    bool has_other_chain = do_marks_differ(own.chain_id, found.chain_id) &&
-                           strcmp(found.chain_id, in_text(agent, "before")) != 0 &&
-                           strcmp(found.chain_id, in_text(agent, "configured")) != 0;
-    return *own.node_key && strcmp(own.node_key, found.node_key) == 0 && !has_other_chain &&
-           !has_other_validator(agent, &own, &found);
+    return do_addresses_differ(in_text(agent, "validator"), answer->validator) ||
+           do_marks_differ(in_text(agent, "chain_id"), answer->chain_id);
 }
 
 enum move_shared_key move_find_shared_key(const struct host *host, const char *home,
@@ -274,21 +325,6 @@ bool move_does_node_run_in(const struct host *host, const struct host_nodes *nod
             return true;
     ACCESS_ENTER(resolved, host, home);
     return databases_are_locked(resolved.path);
-}
-
-enum move_verdict move_judge_home(const struct host *host, const struct host_nodes *nodes,
-                                  const struct settings *settings, const struct host_node *node)
-{
-    const char *old = settings_text(settings, SETTING_PROCESS_HOME);
-    if (!old || !*node->home || strcmp(old, node->home) == 0 ||
-        is_missing(host, node->home, "/config/config.toml"))
-        return MOVE_NONE;
-    /* A link in the old place still works, but this driver knows its node by the path. */
-    if (host_is_same_folder(host, old, node->home))
-        return runtime_driver(settings)->is_parent ? MOVE_SAME_NODE : MOVE_NONE;
-    if (!is_same_node(host, settings, node->home))
-        return MOVE_NONE;
-    return move_does_node_run_in(host, nodes, old) ? MOVE_STILL_RUNS : MOVE_SAME_NODE;
 }
 
 bool move_record_node_key(const struct host *host, const struct settings *settings,

@@ -1,33 +1,45 @@
-/* Follows a node whose home has moved, as to a larger disk.
+/* Tells one node from another by its files, and gives settings the new path of a home that has
+ * moved, as to a larger disk. coord/home.h decides whether a configuration follows.
  *
- * A home is that of a configured node if it has the same node key, and no node runs in the old
- * place. The old home is often gone by then, so `stagger setup` keeps a hash of that key in
- * agent.dir. Where a node key is not known, the old home must be gone. A node key is easily copied
- * with the other settings, so neither the agent's present chain id nor the validator's key may be
- * known to differ. */
+ * The old home is often gone by then, so `stagger setup` keeps a hash of its node key in
+ * agent.dir. */
 #ifndef STAGGER_NODE_SETUP_MOVE_H
 #define STAGGER_NODE_SETUP_MOVE_H
 
 #include "node/setup/conf.h"
+#include "node/setup/network.h"
 
-enum move_verdict {
-    MOVE_NONE,       /* the home is the configured one, or a different node's */
-    MOVE_SAME_NODE,  /* the configured node has moved there */
-    MOVE_STILL_RUNS, /* it is a copy, since a node runs in the old place */
+/* Where an agent's node key is. */
+struct move_keys {
+    bool is_in_old_home;
+    /* A node key is easily copied with the other settings, so this is false if the chain or the
+     * validator is known to differ. */
+    bool is_in_new_home;
 };
 
-/* Decides whether the node of `settings` has moved to the home of `node`. `nodes` are all that
- * were found on the host. */
-enum move_verdict move_judge_home(const struct host *host, const struct host_nodes *nodes,
-                                  const struct settings *settings, const struct host_node *node);
+/* Looks for the node key of the agent with these settings in its configured home and in a new one.
+ * If it was never recorded and the configured home has lost its settings, the validator's key stands
+ * in for it, or `is_meant`: the operator has named both this agent and the home. */
+struct move_keys move_find_keys(const struct host *host, const struct settings *settings,
+                                const char *new_home, bool is_meant);
+
+/* Writes the path of a home's node key, and returns it. */
+const char *move_name_node_key(const struct host *host, const char *home, char path[HOST_PATH_MAX]);
+
+/* Returns whether the home, which can be "", has a node key that gives a peer id. */
+bool move_has_node_id(const struct host *host, const char *home);
+
+/* Returns whether the node that has answered has a different peer id than the home. If
+ * `is_strict`, a different validator's key or chain counts too. */
+bool move_is_stranger_to_home(const struct host *host, const char *home,
+                              const struct network *answer, bool is_strict);
+
+/* Returns whether it has a different validator's key or chain than the agent remembers. */
+bool move_is_stranger_to_agent(const struct host *host, const struct settings *settings,
+                               const struct network *answer);
 
 /* Returns whether a home has neither a node's settings nor its versions any more. */
 bool move_is_home_gone(const struct host *host, const char *home);
-
-/* Returns whether `old_home` still exists, and is a copy that the node of `settings` has left
- * behind on its way to process.home. The chain can have forked since. */
-bool move_is_earlier_copy(const struct host *host, const struct settings *settings,
-                          const char *old_home);
 
 /* Returns whether a node runs in this home: it is among `nodes`, or has locked its databases. */
 bool move_does_node_run_in(const struct host *host, const struct host_nodes *nodes,

@@ -12,6 +12,7 @@
 #include "node/rpc/reply.h"
 #include "node/setup/program.h"
 #include "proto/base/bech32.h"
+#include "proto/base/encoding.h"
 #include "proto/base/shown.h"
 
 #define PATIENCE "3s"
@@ -50,6 +51,9 @@ static bool query_node_status(struct session *session, struct network *network, 
     bool good = result && reply_status(result, &status, fault);
     if (good) {
         snprintf(network->chain_id, sizeof network->chain_id, "%s", status.chain_id);
+        snprintf(network->node_id, sizeof network->node_id, "%s", status.node_id);
+        if (memcmp(status.address, (uint8_t[ADDRESS_SIZE]){}, ADDRESS_SIZE) != 0)
+            hex_encode(status.address, ADDRESS_SIZE, network->validator);
         network->catching_up = status.catching_up;
         network->in_set = status.voting_power > 0;
     }

@@ -10,6 +10,8 @@
 struct network {
     bool answers, catching_up, in_set;
     char chain_id[64];        /* "" when it did not answer */
+    char node_id[64];         /* its peer id; "": not told */
+    char validator[41];       /* the address of its key, in hex; "": not told */
     char kind[16];            /* a choice of chain.kind; "": not known */
     char why[FAULT_MAX];      /* it did not answer, or was not asked */
     char obstacle[FAULT_MAX]; /* why its chain cannot be followed; "": nothing shows that */

@@ -117,6 +117,7 @@ stagger_pytest(test_own_check_terminal long 300 test_own_check.py ONLY Impossibl
 stagger_pytest(test_lone_node long 600 test_lone_node.py ON_CLOCK)
 stagger_pytest(test_loaded long 600 test_loaded.py ON_CLOCK)
 stagger_pytest(test_before_stop long 900 test_before_stop.py ON_CLOCK)
+stagger_pytest(test_setup_again long 300 test_setup_again.py ON_CLOCK)
 stagger_pytest(test_stop_gate long 900 test_stop_gate.py ON_CLOCK)
 stagger_pytest(test_start_gate long 600 test_start_gate.py)
 stagger_pytest(test_upgrade_single_validator long 1800 test_upgrade_single_validator.py EXCEPT Clock ON_CLOCK)

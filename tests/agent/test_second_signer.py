@@ -473,7 +473,7 @@ class OnlyItsNode(Case):
 
     def test_the_node_is_stopped_at_a_foreign_signature(self):
         self.assertIn(
-            "might notice a second signer too late",
+            "`stagger setup --others none`",
             self.agent.command("run", "--check-config")[1],
         )
         self.kill_host()

@@ -195,7 +195,7 @@ class HomeCopy:
     """What `setup` has done for a copy of the home, while the node was stopped."""
 
     command: Command
-    is_move: bool  # the copy is for the same chain and validator
+    is_move: bool  # the operator has named it, and it alone has the node key of that validator
     is_followed: bool  # the agent has got the copy as its home
     is_key_left: bool  # in either home, after the operator has followed the advice
 

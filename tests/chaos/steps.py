@@ -612,6 +612,7 @@ STEPS = {
     "hand over next to a spare": StepKind(
         handover.hand_over_next_to_spare, 0, {"option": handover.OPTIONS}
     ),
+    "hand over next to a job": StepKind(handover.hand_over_next_to_job, 0),
     "start a copy of the home": StepKind(
         copies.start_copy_of_running_node, 0, {"kind": copies.RUNNING_COPIES, "is_set_up": SELDOM}
     ),

@@ -71,7 +71,7 @@ SCRIPTS = {
     "chaos_idle": PLAY_SEEDS + "3953,3955,3956,3957,3960",
     "chaos_pace": PLAY_SEEDS + "4601-4632",
     "chaos_troubles": PLAY_SEEDS + "3801-3816",
-    "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564,4801-4811",
+    "chaos_handover": PLAY_SEEDS + "4506,4512,4515,4534,4541,4553-4564,4801-4813",
 }
 
 

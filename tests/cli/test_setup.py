@@ -693,7 +693,9 @@ class Found(Host):
             self.assertIn(part, done.err)
         self.assertEqual(self.setup_host("--node-home", "/srv/two/")["chain_id"], "two")
         self.assertEqual(self.setup_host()["chain_id"], "two")  # the configuration says which
-        self.assertEqual(self.setup_host("--node", "http://localhost:1")["chain_id"], "one")
+        self.assertEqual(self.setup_host("--node", "http://localhost:1")["chain_id"], "two")
+        new = self.setup_host("--config", "/etc/stagger/new.conf", "--node", "http://localhost:1")
+        self.assertEqual(new["chain_id"], "one")
         self.setup_host("--node-home", "/srv/three", status=1)
 
     def test_an_agent_for_each(self):
@@ -1344,7 +1346,9 @@ class Kept(OneUnit):
             "[chain]\nkind = dcl\nid = gone-1\n[runtime]\ndriver = docker\n[docker]\n"
             "container = gone\n[limits]\nfloor = 7\n",
         )
-        self.assertIn("- chain.id = gone-1", self.setup_host()["differences"])
+        self.assertEqual(self.setup_host("--dry-run")["node"]["container"], "gone")
+        named = self.setup_host("--node-home", "/srv/node")
+        self.assertIn("- chain.id = gone-1", named["differences"])
         conf = self.conf()
         self.assertEqual(
             [conf[key] for key in ("chain.kind", "chain.id", "runtime.driver", "limits.floor")],
@@ -1449,6 +1453,27 @@ class Asked(OneUnit):
         self.assertEqual(status, 0, said)
         self.assertEqual(self.conf()["systemd.unit"], "node.service")
         self.assertNotIn("limits.hours", self.conf())
+        self.assertNotIn("chain.others", self.conf())
+
+    def name_state_sync_servers(self):
+        file = next(self.root.rglob("config.toml"))
+        servers = "127.0.0.2:9, tcp://127.0.0.2:9,none://,,https://127.0.0.3:9"
+        file.write_text(f'{file.read_text()}\n[statesync]\nrpc_servers = "{servers}"\n')
+
+    def test_the_servers_of_state_sync_are_offered_as_witnesses(self):
+        self.name_state_sync_servers()
+        said, status = self.talk("", "", "", "")
+        self.assertEqual(status, 0, said)
+        self.assertRegex(self.text(), r"others = http://127.0.0.2:9,\s*https://127.0.0.3:9\s")
+
+    def test_only_an_answer_sets_the_witnesses(self):
+        self.name_state_sync_servers()
+        self.talk("later", "", "", "")
+        self.setup_host()
+        self.assertNotIn("chain.others", self.conf())
+        self.talk("none", "", "", "")
+        self.setup_host()
+        self.assertEqual(self.conf()["chain.others"], "none")
 
     def test_answers(self):
         said, status = self.talk(

@@ -5,6 +5,8 @@ pytest tests/cli/test_setup_move.py
 
 import fcntl
 import json
+import re
+import shlex
 import shutil
 
 from tests.cli.test_setup import CONF, DROPIN, Host
@@ -13,6 +15,7 @@ OLD, NEW = "/var/lib/dcl/.node", "/mnt/big/node"
 RECEIVER = "/etc/alerts.url"
 MOUNTED = "/node/cosmovisor/genesis"  # in a container, or a unit with BindPaths=
 KEY = "config/priv_validator_key.json"
+NODE_KEY = "config/node_key.json"
 NAMED = ("--config", "/" + CONF.lstrip("/"))
 URL = "http://127.0.0.1:36657"
 RECORD = "var/lib/stagger/node-key.sha256"
@@ -69,6 +72,23 @@ class Moving(Host):
         shutil.copytree(self.path(OLD), self.path(NEW), symlinks=True)
         self.own(NEW, "dcl")
 
+    def copy_and_move_node_key(self):
+        self.copy()
+        self.path(f"{OLD}/{NODE_KEY}").unlink()
+
+    def type_advice(self, said):
+        """Types the commands by which the first agent follows, with their paths in this tree."""
+        advice = re.search(r"`(mv [^`]*) && stagger setup ([^`]*)`", said)
+        _, old, new = shlex.split(advice[1])
+        self.path(old).rename(self.path(new))
+        return self.setup_host(*shlex.split(advice[2]))
+
+    def assert_is_refused(self, *words):
+        before = self.text()
+        refusal = self.setup_host(*words, status=1).err
+        self.assertEqual((self.list_agents(), self.text()), (["agent.conf"], before))
+        return refusal
+
     def list_agents(self):
         return sorted(file.name for file in self.path(CONF).parent.glob("*.conf"))
 
@@ -82,7 +102,7 @@ class Moving(Host):
         self.assertNotIn(OLD, self.text())
         again = self.setup_host()
         self.assertEqual(again["changes"], [])
-        self.assertNotIn("second node", "".join(again["notes"]))
+        self.assertNotIn(f"--node-home {to}", "".join(again["notes"]))
         return "\n".join(said["notes"])
 
     def assert_link_follows(self, transfer):
@@ -145,21 +165,23 @@ class AgentRunsNode(Moving):
         self.setup_host("--node", URL)
         self.assertEqual((self.conf()["process.home"], self.conf()["chain.node"]), (NEW, URL))
 
-    def test_only_a_new_rpc_selects_a_different_stopped_unit(self):
+    def test_a_new_rpc_selects_no_different_unit(self):
         self.hide_node()
-        self.setup_host(*NAMED, "--node", URL)
         self.unit("other.service", "[Service]\nUser=dcl\nExecStart=/bin/gaiad start --home /x\n")
         self.make_home("/x", listens=URL.replace("http", "tcp"))
-        self.setup_host(*NAMED, "--node", URL)
-        self.assertEqual(self.conf()["process.home"], NEW)
-        self.put("/x/config/config.toml", '[rpc]\nladdr = "tcp://127.0.0.1:36658"\n')
-        said = self.setup_host(*NAMED, "--node", "http://127.0.0.1:36658", "--dry-run")
-        self.assertEqual(said["node"]["home"], "/x")
+        for words in ((), NAMED):
+            self.setup_host(*words, "--node", URL)
+            self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW))
 
-    def test_a_named_file_can_be_given_a_different_node(self):
+    def test_the_only_node_that_is_found_does_not_replace_the_configured_one(self):
         self.hide_node()
-        self.setup_host(*NAMED, "--node-home", "/root/.sekaid", "--user", "dcl")
-        self.assertNotIn(NEW, self.text())
+        self.assertFalse(self.setup_host()["changed"])
+        self.assertEqual(self.list_agents(), ["agent.conf"])
+
+    def test_a_named_file_is_not_given_a_different_node(self):
+        self.hide_node()
+        for option in ("--node-home", "--process-home"):
+            self.assert_is_refused(*NAMED, option, "/root/.sekaid", "--user", "dcl")
 
     def run_node_in_copy(self):
         self.copy()
@@ -168,10 +190,32 @@ class AgentRunsNode(Moving):
         self.put("proc/77/cmdline", f"/usr/bin/noded\0start\0--home\0{NEW}\0".encode())
         self.put("proc/77/status", "Name:\tnoded\nUid:\t0\t0\t0\t0\n")
 
-    def test_a_named_file_follows_its_node_to_the_copy_in_which_it_runs(self):
+    def test_a_running_copy_is_not_followed(self):
         self.run_node_in_copy()
-        self.setup_host(*NAMED)
+        for words in ((), NAMED):
+            self.assertFalse(self.setup_host(*words)["changed"])
+            self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], OLD))
+
+    def test_a_copy_gets_its_own_agent(self):
+        self.copy()
+        self.assertIn(f"--node-home {NEW}`", self.assert_gets_own_agent())
+
+    def test_a_named_file_follows_a_copy_only_with_the_node_key(self):
+        self.copy()
+        self.type_advice(self.assert_is_refused(*NAMED, "--node-home", NEW))
         self.assertEqual(self.conf()["process.home"], NEW)
+
+    def test_a_new_node_in_the_old_home_does_not_hold_the_agent(self):
+        self.copy()
+        self.put_node_key(OLD, "second")
+        self.assert_follows("--node-home", NEW)
+
+    def test_a_link_in_the_old_place_is_the_same_home(self):
+        self.move()
+        self.path(OLD).symlink_to(NEW)
+        self.point_unit_to(NEW)
+        self.assertEqual(self.setup_host()["differences"], [])
+        self.assert_follows("--node-home", NEW)
 
     def test_a_named_file_leaves_a_copy_to_the_agent_that_it_has(self):
         self.run_node_in_copy()
@@ -199,7 +243,9 @@ class AgentRunsNode(Moving):
     def test_a_unit_with_the_new_home(self):
         self.move()
         self.point_unit_to(NEW)
-        self.assert_follows()
+        self.assertIn("--node-home DIR`", self.assert_is_refused())
+        self.assertIn(f"--node-home {NEW}`", self.assert_is_refused("--systemd-unit", "noded"))
+        self.assert_follows("--node-home", NEW)
 
     def test_a_home_with_a_blank(self):
         self.move("/mnt/big disk/node")
@@ -216,12 +262,12 @@ class AgentRunsNode(Moving):
         self.assert_link_follows(self.move)
 
     def test_such_a_link_in_a_copy(self):
-        self.assert_link_follows(self.copy)
+        self.assert_link_follows(self.copy_and_move_node_key)
 
     def test_what_stays_behind_is_named(self):
         self.put(f"{OLD}/config/priv_validator_key.json", "{}")
         self.put(f"{OLD}/config/app.toml", f'streamer = "{OLD}/data/stream"\n')
-        self.copy()
+        self.copy_and_move_node_key()
         notes = self.assert_follows("--node-home", NEW)
         self.assertIn(f"{NEW}/config/app.toml still has a path in the old home", notes)
         self.assertIn(f"{OLD}/config/priv_validator_key.json is a second copy", notes)
@@ -233,18 +279,32 @@ class AgentRunsNode(Moving):
     def test_a_different_node_key(self):
         self.move()
         self.put_node_key(NEW, "second")
-        self.assertIn("has a different key", self.assert_gets_own_agent())
+        self.assertIn(f"--node-home {NEW}`", self.assert_gets_own_agent())
 
     def test_a_node_that_runs_in_the_old_place(self):
-        self.copy()
+        self.copy_and_move_node_key()
         with self.put(f"{OLD}/data/blockstore.db/LOCK", "", 0o666).open() as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            self.assertIn("still runs", self.assert_gets_own_agent())
+            self.assertIn(OLD, self.assert_is_refused("--node-home", NEW))
 
-    def test_an_agent_of_an_earlier_release(self):
+    def test_an_agent_without_a_record_of_its_node_key_knows_its_validator(self):
         self.path(RECORD).unlink()
+        self.put_key(OLD, "A")
+        self.put_identity()
         self.move()
         self.assert_follows("--node-home", NEW)
+
+    def test_such_an_agent_that_has_never_run_follows_if_it_is_named(self):
+        self.path(RECORD).unlink()
+        self.move()
+        said = self.setup_host("--node-home", NEW, "--dry-run")
+        self.assertNotEqual(said["config"], f"/{CONF}")
+        self.assert_follows(*NAMED, "--node-home", NEW)
+
+    def test_such_an_agent_keeps_a_home_that_is_still_there(self):
+        self.path(RECORD).unlink()
+        self.copy_and_move_node_key()
+        self.assert_is_refused(*NAMED, "--node-home", NEW)
 
     def test_such_an_agent_of_a_different_validator(self):
         self.path(RECORD).unlink()
@@ -255,16 +315,16 @@ class AgentRunsNode(Moving):
 
 
 class SameNodeKey(Moving):
-    """The new home has begun as a copy of the validator's."""
+    """The new home has begun as a copy of the validator's, and alone has its node key."""
 
     def setUp(self):
         super().setUp()
         self.put_key(OLD, "A")
         self.put_identity()
-        self.copy()
+        self.copy_and_move_node_key()
 
     def assert_is_different_node(self):
-        self.assertNotIn("copy", self.assert_gets_own_agent())
+        self.assertNotIn("has moved", self.assert_gets_own_agent())
 
     def test_a_different_chain(self):
         self.put_chain(NEW, "other-1")
@@ -324,8 +384,8 @@ class SameNodeKey(Moving):
         self.put_key(NEW, "C")
         self.assert_follows("--node-home", NEW)
 
-    def assert_old_key_is_to_stay(self, *words):
-        notes = self.assert_follows(*words or ("--node-home", NEW))
+    def assert_old_key_is_to_stay(self):
+        notes = self.assert_follows("--node-home", NEW)
         self.assertRegex(notes, f"(?m)^warning: {OLD}/{KEY} .*: keep it$")
         self.assertNotIn("remove", notes)
 
@@ -353,7 +413,7 @@ class SameNodeKey(Moving):
 
     def test_a_different_key_in_a_home_that_the_operator_sets(self):
         self.put_key(NEW, "B")
-        self.assert_old_key_is_to_stay("--process-home", NEW)
+        self.assert_is_refused(*NAMED, "--process-home", NEW)
 
     def test_a_link_is_not_turned_to_a_different_binary(self):
         self.path(f"{NEW}/cosmovisor/current").symlink_to(f"{OLD}/cosmovisor/genesis")
@@ -396,6 +456,7 @@ class OldNodeStillRuns(Moving):
     def test_the_advice_leads_to_the_move(self):
         self.start("--node-home", NEW, status=2)
         shutil.rmtree(self.path("proc/77"))
+        self.type_advice(self.start("--node-home", NEW, status=2).err)
         self.assertEqual(self.start("--node-home", NEW, status=0)["config"], f"/{CONF}")
 
     def test_a_different_validator_or_chain_starts(self):
@@ -425,7 +486,7 @@ class StoppedNodeHasKey(Moving):
         self.setup_host(*self.SECOND, "--start", "--dry-run", status=2)
         refusal = self.setup_host(*self.SECOND, status=1).err
         self.assertEqual(self.list_agents(), ["agent.conf"])
-        self.assertNotIn("obstacle", self.setup_host(*refusal.split("`")[1].split()[2:]))
+        self.assertNotIn("obstacle", self.type_advice(refusal))
         self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW))
 
     def test_nor_does_one_whose_node_only_its_options_describe(self):
@@ -466,7 +527,9 @@ class UnitRunsNode(Moving):
     def test_a_unit_with_the_new_home(self):
         self.move()
         self.point_unit_to(NEW)
-        self.assert_follows()
+        self.assertIn("--node-home DIR`", self.assert_is_refused())
+        self.assertIn(f"--node-home {NEW}`", self.assert_is_refused("--systemd-unit", "noded"))
+        self.assert_follows("--node-home", NEW)
         self.assertEqual(self.conf()["systemd.unit"], "noded.service")
 
     def test_a_unit_that_still_has_the_old_home(self):
@@ -484,3 +547,19 @@ class UnitRunsNode(Moving):
         self.move()
         self.assert_follows("--node-home", NEW)
         self.assertEqual(self.read_link(NEW), MOUNTED)
+
+    def test_a_copy_that_the_unit_runs_gets_neither_agent(self):
+        self.copy()
+        self.point_unit_to(NEW)
+        said = self.setup_host()
+        self.assertEqual(said["differences"], [])
+        self.assertRegex("\n".join(said["notes"]), f"(?m)^warning: noded.service .*{NEW}")
+        self.type_advice(self.assert_is_refused("--node-home", NEW))
+        self.assertEqual(self.conf()["process.home"], NEW)
+
+    def test_a_unit_that_is_not_found_keeps_its_agent(self):
+        self.path("etc/systemd/system/noded.service").unlink()
+        self.unit("other.service", "[Service]\nUser=dcl\nExecStart=/bin/gaiad start --home /x\n")
+        self.make_home("/x")
+        self.assertEqual(self.setup_host()["differences"], [])
+        self.assertEqual(self.list_agents(), ["agent.conf"])

@@ -256,6 +256,82 @@ class OperatorsFiles(NodeHost):
         self.assertEqual((self.root / dropin).read_text(), lines)
 
 
+class JobsOfOldUnit(NodeHost):
+    START = ("--runtime", "process", "--start", "--dry-run")
+
+    def setUp(self):
+        super().setUp()
+        self.unit("noded.service", f"[Service]\nExecStart={NODE}\n{INSTALL}")
+
+    def put_job(self, command):
+        self.put("root/prune.sh", f"#!/bin/sh\n{command}\nmv data old\n", 0o755)
+        self.put("etc/cron.d/prune", "0 3 * * * root /root/prune.sh\n")
+
+    def test_each_way_to_stop_or_start_the_unit_is_an_obstacle(self):
+        for command in (
+            "systemctl stop noded",
+            "sudo /bin/systemctl restart noded.service",
+            "service noded start",
+            "systemctl disable --now noded",
+            "systemctl stop 'node*'",
+            "CTL=$(which systemctl); $CTL stop noded",
+            "stagger ok-to-stop && systemctl stop noded",
+            "systemctl stop stagger noded",
+        ):
+            with self.subTest(command):
+                self.put_job(command)
+                refusal = self.configure(*self.START, status=2).err
+                self.assertRegex(refusal, "/etc/cron.d/prune.*noded.service.*/root/prune.sh")
+        self.assertFalse((self.root / CONF).exists())
+
+    def test_other_jobs_are_none(self):
+        for command in (
+            "systemctl status noded",
+            "systemctl restart noded-exporter",
+            "docker stop noded",
+            "echo systemctl stop noded",
+            "# systemctl stop noded",
+            "noded start",
+            "reboot",
+        ):
+            with self.subTest(command):
+                self.put_job(command)
+                self.assertTrue(self.configure(*self.START)["steps"])
+
+    def test_each_place_of_a_job(self):
+        self.put("opt/bin/prune", "systemctl stop noded\n", 0o755)
+        self.unit("prune.service", "[Service]\nExecStartPre=/opt/bin/prune\nExecStart=/bin/true\n")
+        self.unit("copy.service", "[Unit]\nConflicts=noded.service\n[Service]\nExecStart=/bin/true\n")
+        for file, text in (
+            ("etc/crontab", "PATH=/opt/bin:/usr/bin\n0 3 * * * root prune\n"),
+            ("etc/anacrontab", "1 5 prune /opt/bin/prune\n"),
+            ("etc/cron.weekly/prune", "#!/bin/sh\n/opt/bin/prune\n"),
+            ("var/spool/cron/crontabs/dcl", "@daily sudo /opt/bin/prune\n"),
+            (f"{UNITS}/timers.target.wants/prune.timer", "[Timer]\n"),
+            (f"{UNITS}/timers.target.wants/copy.timer", "[Timer]\n"),
+            (f"{UNITS}/timers.target.wants/noded.timer", "[Timer]\n"),
+            ("run/systemd/transient/prune.timer", "[Timer]\n"),
+        ):
+            with self.subTest(file):
+                job = self.put(file, text, 0o755)
+                self.assertIn(job.name, self.configure(*self.START, status=2).err)
+                job.unlink()
+
+    def test_yes_accepts_the_job_and_still_names_it(self):
+        self.put_job("systemctl stop noded")
+        said = self.configure(*self.START, "--yes")
+        self.assertTrue(said["steps"])
+        self.assertRegex("\n".join(said["notes"]), "(?m)^warning: .*/root/prune.sh")
+        self.assertIn("obstacle", self.configure("--runtime", "process"))
+        self.assertNotIn("obstacle", self.configure("--yes"))
+
+    def test_a_unit_that_keeps_the_node_or_is_barred_already_has_no_obstacle(self):
+        self.put_job("systemctl stop noded")
+        self.assertTrue(self.configure("--start", "--dry-run")["steps"])
+        self.put(f"{UNITS}/noded.service.d/stagger.conf", START_BAR + "RefuseManualStop=yes\n")
+        self.assertTrue(self.configure(*self.START)["steps"])
+
+
 class Steps(NodeHost):
     def setUp(self):
         super().setUp()
@@ -350,6 +426,7 @@ class Steps(NodeHost):
         command = "/usr/bin/noded start --home /var/lib/dcl/.%i"
         self.unit("noded@.service", f"[Service]\nExecStart={command}\n{INSTALL}")
         self.add_process(77, NODE, "noded@node.service")
+        self.put(f"{HOME}/config/node_key.json", '{"priv_key": {"value": "first"}}')
         self.configure("--runtime", "process")
         shutil.rmtree(self.root / "proc/77")
         (self.root / HOME[1:]).rename(self.root / "var/lib/big")

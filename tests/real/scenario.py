@@ -98,7 +98,7 @@ class Scenario:
         net.wait_signing()
         operator.type(
             f"stagger setup --yes --runtime process --reserve 0 --dir {operator.agent_dir} "
-            f"--node-home {operator.home} --user root"
+            f"--node-home {operator.home} --user root --others none"
         )
         net.stop_node(OURS)
         operator.start_agent()

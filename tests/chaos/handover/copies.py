@@ -15,9 +15,10 @@ from .steps import SIGNATURE_S, type_option
 
 COPY = MAIN_DISK / "copy"
 KEY = "config/priv_validator_key.json"
+NODE_KEY = "config/node_key.json"
 RUNNING_COPIES = ("whole", "with a new node key")
 MOVES = ("whole", "without the key", "with a link to the key")
-OTHER_NODES = ("for a different chain", "for a different validator")
+OTHER_NODES = ("for a different chain", "for a different validator", "next to its original")
 
 
 def change_json(path: Path, **values: object) -> None:
@@ -27,7 +28,7 @@ def change_json(path: Path, **values: object) -> None:
 def copy_home(host: Host, kind: str) -> None:
     shutil.copytree(HOME, COPY, symlinks=True, ignore=shutil.ignore_patterns("stagger.*", "*.sock"))
     if kind == "with a new node key":
-        change_json(COPY / "config/node_key.json", priv_key={"value": "new"})
+        change_json(COPY / NODE_KEY, priv_key={"value": "new"})
     if kind == "for a different chain":
         change_json(COPY / "config/genesis.json", chain_id="other-1")
     if kind == "for a different validator":
@@ -60,13 +61,18 @@ async def start_copy_of_stopped_node(host: Host) -> None:
 
 
 async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:
-    """The operator removes each file that `setup` calls a second copy. Then he undoes all of it,
-    since the story's node can only run in its first home."""
+    """The operator takes the node key from the first home, unless the copy is to stand next to it.
+    He removes each file that `setup` calls a second copy. Then he undoes all of it, since the
+    story's node can only run in its first home."""
     assert isinstance(host, HandOverHost)
     if (await host.type("stagger pause --stop --force --reason disk --wait")).status != 0:
         return
     key = (HOME / KEY).read_bytes()
     copy_home(host, kind)
+    if kind != "next to its original":
+        (HOME / NODE_KEY).unlink()
+    await host.type(f"stagger setup --yes --config {CONFIG}")
+    is_followed_unasked = str(COPY) in CONFIG.read_text()
     command = await host.type(f"stagger setup --yes --node-home {COPY}")
     for path in re.findall(r"(/\S+) is a second copy", command.output):
         Path(path).unlink()
@@ -74,7 +80,7 @@ async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:
     host.history.home_copies.append(
         HomeCopy(
             command,
-            is_move=kind in MOVES,
+            is_move=kind in MOVES and not is_followed_unasked,
             is_followed=str(COPY) in CONFIG.read_text(),
             is_key_left=any(file.is_file() and file.read_bytes() == key for file in files),
         )
@@ -82,7 +88,8 @@ async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:
     (HOME / KEY).write_bytes(key)
     (HOME / KEY).chmod(0o600)
     host.user.give(HOME / KEY)
-    await host.type(f"stagger setup --yes --config {CONFIG} --process-home {HOME}")
+    (COPY / NODE_KEY).rename(HOME / NODE_KEY)
+    await host.type(f"stagger setup --yes --config {CONFIG} --node-home {HOME}")
     shutil.rmtree(COPY)
     await host.type("stagger unpause --wait")
     await asyncio.sleep(SIGNATURE_S)

@@ -4,16 +4,18 @@ import asyncio
 import contextlib
 import signal
 from collections.abc import Iterator
+from pathlib import Path
 
 from ..history import Actor, Event, HandOver
 from ..host.host import Host, wait_until
 from ..host.node import Node, Panic
 from ..machine.clock import now
 from ..spare import prepare_home, start_spare
-from .host import HandOverHost
+from .host import OLD_UNIT, HandOverHost
 
 OPTIONS = ("--start", "--give-back")
 TROUBLES = ("none", "the node exits", "the node is slow", "the agent fails", "the node hangs")
+JOB = Path("/etc/cron.d/snapshot")
 SLOW_S = 200
 HANG_S = 7200
 SIGNATURE_S = 60
@@ -85,6 +87,15 @@ async def type_option(host: HandOverHost, option: str, expects: str) -> int | No
     if command.status != -signal.SIGKILL:
         host.history.handovers[-1].signs = await host.wait_for_signature(SIGNATURE_S)
     return command.status
+
+
+async def hand_over_next_to_job(host: Host) -> None:
+    """Types `setup --start` while a nightly job stops the old unit, and then again with `--yes`."""
+    assert isinstance(host, HandOverHost)
+    JOB.parent.mkdir(exist_ok=True)
+    JOB.write_text(f"0 3 * * * root systemctl stop {OLD_UNIT}; mv data old\n")
+    await type_option(host, "--start", "refused")
+    await type_option(host, "--start --yes", "done")
 
 
 async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_host: bool) -> None:

@@ -73,7 +73,7 @@ def draw_hand_over_story(seed: int) -> Story:
 
 
 def draw_copy_story(seed: int) -> Story:
-    """The subjects take turns. One has no copy: its node runs and never answers."""
+    """The subjects take turns. Two have no copy: a node that never answers, and a job."""
     chance, start = random.Random(f"{seed} copy"), make_hand_over("--start")
     subjects = [
         *(
@@ -87,6 +87,7 @@ def draw_copy_story(seed: int) -> Story:
         ),
         [make_hand_over("--start", "the node hangs")],
         [start, make_step("start a copy of a stopped node")],
+        [make_step("hand over next to a job")],
     ]
     host = {
         "driver": "process",

@@ -10,6 +10,8 @@ stagger_package_checksum: ""
 # Options of `stagger setup`, without their dashes. A setting that you remove here stays as it is on the host.
 # For a host with several nodes, apply the role once for each, with node-home.
 #   stagger_options: {runtime: process, hours: "22:00-04:00", group-members: [http://10.0.0.1:26657, http://10.0.0.2:26657]}
+# A validator without a group needs a witness, `others: [https://rpc.example.org]`, or `others: none` if you stop any spare yourself before `unpause`.
+# A job that stops or starts the node's old unit stops the role, unless you accept that with `"yes": true`, in those quotation marks.
 # With polkit before 0.106, the driver systemd needs `allow-all-units: true`, which gives the agent's user the power of root.
 stagger_options: {}
 

@@ -35,7 +35,8 @@ stagger_takes_over: "{{ stagger_setup.next | select('match', 'systemctl disable 
 # stagger ignores SIGINT during its steps, so the time limit ends only its wait for the node.
 stagger_start_words: >-
   {{ ['timeout', '--foreground', '--verbose', '--signal=INT', stagger_patience | string,
-      stagger_program, 'setup', '--start', '--json', '--config', stagger_config] }}
+      stagger_program, 'setup', '--start', '--json', '--config', stagger_config]
+     + (['--yes'] if stagger_options['yes'] | default(false) else []) }}
 stagger_has_steps_left: "{{ (stagger_left.stdout | default('{}', true) | from_json).steps | default([]) | length > 0 }}"
 
 # The tickets of the hosts whose takeover is still to come, or in progress. A ticket is -1 before its host asks for one, and 0 while it is drawn.
