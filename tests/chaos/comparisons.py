@@ -17,8 +17,10 @@ from .calm import CALM_STORIES
 from .end_state import list_last_tries
 from .history import EndState, Event, History
 from .judge import Violation
+from .networks.dimensions import is_network
 from .runner import Result, Runner
 from .series import Played, Series, Stories, play_stories
+from .story import Story
 
 # the last is that of updates.py
 SAME_LOG, SAME_END, AS_RELEASED, UPDATED = CHECKS = (
@@ -181,6 +183,13 @@ def make_kill_series(runner: Runner, pattern: str = "*", sample: int | None = No
 # --- as-released ---
 
 
+def drop_word(story: Story) -> Story:
+    """Returns the story without `chain.others = none`, which the last release does not know."""
+    host = story.host if is_network(story) else {"others": "none"} | story.host
+    unknown = {name for name in host if name.endswith("others") and host[name] == "none"}
+    return Story(host | dict.fromkeys(sorted(unknown), "no"), story.steps)
+
+
 def judge_against_release(released: Result, result: Result) -> None:
     is_completed = not format_shortfalls(released)
     result.reached.update({"hosts": 1, "hosts that the release completes": int(is_completed)})
@@ -197,7 +206,7 @@ def play_with_both(runner: Runner, release: Runner, stories: Stories) -> Played:
     names, size = list(stories), BATCH_PER_JOB * runner.jobs
     for first in range(0, len(names), size):
         batch = {name: stories[name] for name in names[first : first + size]}
-        released = dict(play_stories(release, batch))
+        released = dict(play_stories(release, {name: drop_word(batch[name]) for name in batch}))
         for name, result in play_stories(runner, batch):
             if released[name].error:
                 result.error = f"with the last release: {released[name].error}"

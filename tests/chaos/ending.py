@@ -143,8 +143,9 @@ def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
 
 
 async def force_key_back(host: Host) -> None:
-    """MOVE.md, "Return to the first host": no blocks can show this agent that the spare is gone."""
-    host.disks.state_file.write_text((SPARE_HOME / USUAL_STATE_FILE).read_text())
+    """MOVE.md, "Return to the first host": no blocks can show this agent that no spare signs."""
+    if host.history.shifts:
+        host.disks.state_file.write_text((SPARE_HOME / USUAL_STATE_FILE).read_text())
     await host.type("stagger unpause --force")
 
 
@@ -198,13 +199,9 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         host.recorder.log("operator", f"finds that {data_problem or version_problem}")
     if status and status.get("held"):
         await host.type("stagger unhold")
-    if (
-        host.history.shifts
-        and not running
-        and any(
-            "stagger unpause --force" in list_commands(concern)
-            for concern in (status or {}).get("concerns", [])
-        )
+    if not running and any(
+        "stagger unpause --force" in list_commands(concern)
+        for concern in (status or {}).get("concerns", [])
     ):
         await force_key_back(host)
     elif has_halted_unseen(host, status):

@@ -122,7 +122,6 @@ class Run:
     last_block: int = 0  # that it has executed
     chain: str = FIRST_CHAIN  # on which it has come to run
     serves_at: float = FOREVER  # when it has opened its RPC
-    votes_at: float = FOREVER  # when it has caught up, and joined the consensus
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
 
 
@@ -282,6 +281,8 @@ class History:
     # the signing state lies in data/ under a name of its own, so nothing is installed
     refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
+    has_word: bool = False  # chain.others is `none`
+    lacks_witness: bool = False  # the node has a key file, and neither chain.others nor a group
     expected_s: float = 300  # agent.expected
     forgiven_blocks: int = 0  # that the validator can miss before its jail; 0: any number
     has_little_room: bool = False
@@ -297,9 +298,8 @@ class History:
     agent_runs: list[Period] = field(default_factory=list)
     # in which a spare has run with the validator's key
     shifts: list[Period] = field(default_factory=list)
-    # from an `unpause` until the end of a spare that has signed for ten blocks and more
-    unpauses_next_to_spare: list[Period] = field(default_factory=list)
-    checks_left_behind: list[float] = field(default_factory=list)  # when that was seen
+    # from an `unpause` for which no witness could give evidence, until the next one
+    unpauses_without_evidence: list[Period] = field(default_factory=list)
     # in which the node was cut off, frozen or broken
     outages: list[Period] = field(default_factory=list)
     recurrences: list[Recurrence] = field(default_factory=list)

@@ -41,7 +41,7 @@ from .slow_stories import (
     draw_slow_host_story,
     draw_slow_network_story,
 )
-from .spare_stories import SPARE_SEEDS, draw_disturbed_spare_story
+from .spare_stories import SPARE_STORIES
 from .stop_stories import STOP_SEEDS, draw_stop_story
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 from .trouble_stories import (
@@ -90,8 +90,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_stop_story(seed)
     if seed in BOOT_SEEDS:
         return draw_boot_story(seed)
-    if seed in SPARE_SEEDS:
-        return draw_disturbed_spare_story(seed)
+    if seed in SPARE_STORIES:
+        return SPARE_STORIES[seed]
     if seed in CATCHING_UP_SEEDS:
         return draw_catching_up_story(seed)
     if seed in HANDOVER_SEEDS:

@@ -572,9 +572,7 @@ STEPS = {
         0,
         {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)},
     ),
-    "unpause next to a spare": StepKind(
-        unpause_next_to_spare, 0, {"has_spare": (True, False), "seconds": (90,)}
-    ),
+    "unpause next to a spare": StepKind(unpause_next_to_spare, 0, {"has_spare": (True, False)}),
     "boot a crashing node next to a spare": StepKind(boot_crashing_node_next_to_spare, 0),
     "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
     "insist on a version": StepKind(insist_on_version, 0, draws_version=True),

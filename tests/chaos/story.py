@@ -19,7 +19,8 @@ HOST_DIMENSIONS: dict[str, dict[str, int]] = {
     "chain": {"kira": 5, "dcl": 4, "dcl-idle": 1, "cosmos": 10},
     "driver": {"process": 2, "systemd": 1, "docker": 1, "command": 1},
     "configuration": {"as setup writes it": 7, "no home": 1},
-    "others": {"no": 3, "yes": 2},
+    # "none" is the operator's word that he stops any spare himself; "no" lacks that too
+    "others": {"none": 3, "yes": 2, "no": 0},
     "output": {"journal": 4, "terminal": 1},
     "data": {"plain": 3, "link": 1, "mount": 1},
     "database": {"plain": 5, "link": 1, "mount": 1, "db_dir": 1},
@@ -523,22 +524,6 @@ def draw_spare_story(seed: int) -> Story:
     return Story(general.host | {"others": "yes"}, steps)
 
 
-UNPAUSE_SEEDS = range(4951, 4983)
-
-
-def draw_unpause_story(seed: int) -> Story:
-    """Ends a maintenance without chain.others, with each driver and mostly next to a spare. From
-    the fifth seed on, the agent is killed at some moment after the `unpause`."""
-    number = seed - UNPAUSE_SEEDS.start
-    unpause = {"do": "unpause next to a spare", "after": "time", "wait": 0, "seconds": 90}
-    kill = {"after": "start", "wait": number // 4 % 4}
-    host = {"chain": "cosmos", "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4]}
-    steps = [unpause | {"has_spare": number < 20}]
-    if number >= 4:
-        steps.append(draw_step(random.Random(seed), "cosmos", False, {"kill the agent": 1}) | kill)
-    return Story(host | {"others": "no"}, steps)
-
-
 def draw_restart_story(seed: int) -> Story:
     """Puts `reboot --now` into a general story, a group's, or a switch at a height."""
     chance = random.Random(f"{seed} restart")
@@ -677,7 +662,6 @@ SUBJECTS: dict[range, Callable[[int], Story]] = {
     range(3401, 3405): draw_panic_story,
     range(3405, 3407): draw_failed_rollback_story,
     range(3411, 3413): draw_armed_patch_story,
-    UNPAUSE_SEEDS: draw_unpause_story,
 }
 
 

@@ -27,8 +27,8 @@ def test_only_impossible_pairs_are_missing():
         if not any((row[first], row[second]) == (one, other) for row in rows)
     }
     assert missing == {
-        ("spare", "others", "no"),
-        ("spare-dies", "others", "no"),
+        ("spare", "others", "none"),
+        ("spare-dies", "others", "none"),
         ("jailed", "chain", "idle"),
     }
 
@@ -40,7 +40,7 @@ def test_only_a_version_that_hangs_unseen_in_a_halt_gets_the_longest_wait():
         for others in VARIED["others"]
         if find_due(cell, host | {"others": others}) is DUES["BLIND"]
     }
-    assert waiting == {("upgrade", "hangs", "no")}
+    assert waiting == {("upgrade", "hangs", "none")}
 
 
 def make_alert(at, state="begins"):

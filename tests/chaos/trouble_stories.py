@@ -90,7 +90,7 @@ def draw_trouble_story(seed: int) -> Story:
     host = {
         "chain": chance.choice(("kira", "dcl", "cosmos", "cosmos")),
         "driver": tuple(HOST_DIMENSIONS["driver"])[number % 4],
-        "others": chance.choice(("no", "yes")),
+        "others": chance.choice(("none", "yes")),
     }
     if draw is draw_standstill:
         host |= {"chain": "cosmos", "others": "yes"}

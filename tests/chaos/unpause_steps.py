@@ -1,30 +1,34 @@
-"""The end of a maintenance on a host that can ask no other node whether a spare signs, and a
-boot next to a spare."""
+"""The end of a maintenance with a witness that works or ails, and a boot next to a spare."""
 
 import asyncio
 import contextlib
+import signal
 from collections.abc import Awaitable, Callable
 
-from .history import Period
+from .history import FOREVER, Period
 from .host.behaviours import BEHAVIOURS
 from .host.host import Host
 from .host.node import NODE_SETTINGS
 from .host.outages import record_outage
 from .host.source import write_peers
 from .machine.clock import now
-from .network import BASE_PORT, format_url
-from .recurring import connect_agent_to_proxy
-from .slow_steps import LateProxy
+from .mishaps import afflict_source
+from .network import format_url
 from .spare import HOME, prepare_home, start_spare, take_node_down
 from .troubles import kill_node
 
-LATE_S = 4
 ALONE_S = 25
-SIGNS_S = 100  # more than ten blocks
+SIGNS_S = 100
+TEN_BLOCKS_S = 80  # and some more
+GIVEN_UP_S = 140  # after which a request without evidence has ended
 
 
 async def restart_node(host: Host) -> None:
-    await host.type("stagger reboot --now")
+    await host.type("stagger reboot --now --end-maintenance")
+
+
+async def kill_agent(host: Host) -> None:
+    host.agent.send(signal.SIGKILL)
 
 
 async def boot_host(host: Host) -> None:
@@ -33,7 +37,7 @@ async def boot_host(host: Host) -> None:
 
 DISTURBANCES: dict[str, Callable[[Host], Awaitable[None]]] = {
     "a restart": restart_node,
-    "a kill": kill_node,
+    "a kill": kill_agent,
     "a boot": boot_host,
 }
 
@@ -46,49 +50,41 @@ async def return_validator_for_spare(host: Host) -> None:
     )
 
 
-async def unpause_without_peers(host: Host, disturbance: str) -> None:
-    """The node gets its peers only after the disturbance has started it again."""
-    with record_outage(host):
-        write_peers(host.network.own_home, host.disks.read_signing_state()[0] - 1)
-        await host.type("stagger unpause")
-        await asyncio.sleep(ALONE_S)
-        await DISTURBANCES[disturbance](host)
-        await asyncio.sleep(ALONE_S)
-        write_peers(host.network.own_home, "all")
-
-
 async def unpause_next_to_spare(
-    host: Host, has_spare: bool, seconds: float, disturbance: str = ""
+    host: Host, has_spare: bool, ailment: str = "", disturbance: str = ""
 ) -> None:
-    """The operator ends a maintenance, and may have forgotten that his spare runs. After so many
-    seconds he stops it, and insists. Until then the node's answers are late, so that the agent
-    cannot kill it before its first vote."""
-    proxy = LateProxy(BASE_PORT + host.network.own_number)
-    await connect_agent_to_proxy(host, proxy)
+    """The operator ends a maintenance, and may have forgotten that his spare runs. The witness falls
+    ill after ten blocks without the key, and recovers once the spare has stopped. That starts
+    nothing until he repeats the command."""
     settings = NODE_SETTINGS.read_text()
     if not await take_node_down(host, "maintenance"):
         return
+    await asyncio.sleep(TEN_BLOCKS_S)
+    if has_spare or ailment:
+        await unpause_in_vain(host, has_spare, ailment, disturbance)
+    lacks_witness = host.drawn["others"] == "no"
+    unpause = await host.type(f"stagger unpause --wait{' --force' * lacks_witness}")
+    assert unpause.status == 0, unpause.output
+    assert NODE_SETTINGS.read_text() == settings, "the node's config.toml has changed"
+
+
+async def unpause_in_vain(host: Host, has_spare: bool, ailment: str, disturbance: str) -> None:
+    illness = host.processes.start_task(afflict_source(host, ailment, FOREVER))
     prepare_home(host)
     write_peers(HOME, "all")
     with start_spare(host) if has_spare else contextlib.nullcontext():
         if host.drawn["chain"] == "kira":
             await return_validator_for_spare(host)
-        await asyncio.sleep(SIGNS_S)
-        began_at = now()
+        await asyncio.sleep(TEN_BLOCKS_S)
+        host.history.unpauses_without_evidence.append(period := Period(now()))
+        await host.type("stagger unpause")
         if disturbance:
-            await unpause_without_peers(host, disturbance)
-        proxy.delay_s = LATE_S
-        host.history.late_answers.append(late := Period(now()))
-        if not disturbance:
-            await host.type("stagger unpause")
-        await asyncio.sleep(seconds)
-        proxy.delay_s, late.until = 0, now()
-    if has_spare:
-        host.history.unpauses_next_to_spare.append(Period(began_at, now()))
-        await host.type("stagger unpause --force")
-    await asyncio.sleep(seconds)
-    if NODE_SETTINGS.read_text() != settings:
-        host.history.checks_left_behind.append(now())
+            await asyncio.sleep(ALONE_S)
+            await DISTURBANCES[disturbance](host)
+        await asyncio.sleep(GIVEN_UP_S)
+    illness.cancel()
+    await asyncio.sleep(TEN_BLOCKS_S)
+    period.until = now()
 
 
 async def boot_crashing_node_next_to_spare(host: Host) -> None:

@@ -9,7 +9,7 @@ together.
 from functools import partial
 
 from .calm import CALM_STORIES, plan_step
-from .comparisons import UPDATED, add_violation, choose_names, format_shortfalls
+from .comparisons import UPDATED, add_violation, choose_names, drop_word, format_shortfalls
 from .host.agent import NEXT_STAGGER, STAGGER
 from .network import POOL
 from .networks.dimensions import is_network
@@ -50,7 +50,7 @@ def add_update(story: Story, moment: str) -> Story:
     if not is_network(story):
         # With the driver `command`, a restore takes only as long as the operator's script.
         delays = [plan_step("slow down the script", seconds=10)] if moment == "a restore" else []
-        return Story(story.host, [*delays, story.steps[0], update, *story.steps[1:]])
+        return drop_word(Story(story.host, [*delays, story.steps[0], update, *story.steps[1:]]))
     confirmation = {"confirmation": "after the halt"} if moment == WAIT else {}
     paces = (
         {f"{number} pace": "slow" if number else "quick" for number in range(4)}

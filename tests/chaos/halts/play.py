@@ -44,7 +44,7 @@ def choose_chain(cell: Cell) -> str:
 
 
 def draw_network(cell: Cell) -> Story:
-    own = {"driver": cell.driver, "others": "yes" if cell.sources == "others" else "no"}
+    own = {"driver": cell.driver, "others": "yes" if cell.sources == "others" else "none"}
     network = {"chain": choose_chain(cell)}
     if cell.cause.name == "no-confirmation":
         network["confirmation"] = "after the halt"

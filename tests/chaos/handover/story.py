@@ -64,7 +64,7 @@ def draw_hand_over_story(seed: int) -> Story:
     host = {
         "driver": driver,
         "chain": chance.choice(("cosmos", "cosmos", "kira", "dcl")),
-        "others": chance.choice(("no", "yes")),
+        "others": chance.choice(("none", "yes")),
         "old_unit": chance.choice(OLD_UNITS),
     }
     if any(step["do"] != "hand over" for step in steps):
@@ -92,7 +92,7 @@ def draw_copy_story(seed: int) -> Story:
     host = {
         "driver": "process",
         "chain": "cosmos",
-        "others": chance.choice(("no", "yes")),
+        "others": chance.choice(("none", "yes")),
         "old_unit": chance.choice(OLD_UNITS),
     }
     return Story(host, subjects[(seed - COPY_SEEDS.start) % len(subjects)])

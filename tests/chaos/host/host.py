@@ -270,6 +270,8 @@ class Host:
             options += ["--user", "root"]
         if self.drawn["others"] == "yes":
             options += ["--others", ",".join(self.network.list_other_rpcs())]
+        if self.drawn["others"] == "none":
+            options += ["--others", "none"]
         if self.source:
             # setup sees the source's process too
             options += ["--others", self.source.url, "--node-home", str(HOME)]
@@ -325,6 +327,9 @@ class Host:
             history.makes_backups and self.drawn["state_file"] == "data/signed.json"
         )
         history.has_other_rpcs = self.drawn["others"] == "yes"
+        history.has_word = self.drawn["others"] == "none"
+        witnessing = (self.drawn["others"], self.drawn["group"], self.drawn["remote_signer"])
+        history.lacks_witness = witnessing == ("no", "none", "no")
         history.has_little_room = self.drawn["room"] in ROOM_SHARES
 
     async def add_neighbours(self) -> None:

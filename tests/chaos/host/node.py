@@ -31,7 +31,6 @@ ACTOR_VARIABLE = "CHAOS_ACTOR"  # who has started a process; stagger's processes
 APP_SETTINGS = HOME / "config/app.toml"
 NODE_SETTINGS = HOME / "config/config.toml"
 TYPO = 'log_format = "plain\n'
-SIGNER_CHECK = re.compile(r"(?m)^double_sign_check_height = \d+")
 SHUTDOWN_S = 1
 HALTED_STATUS = 130  # with which Cosmos SDK 0.47 exits at its halt-height
 TABLES_MAX = 8
@@ -53,11 +52,6 @@ def read_settings_writer() -> str:
         else None
     )
     return found[1] if found else ""
-
-
-def read_signer_check() -> str:
-    found = SIGNER_CHECK.search(NODE_SETTINGS.read_text()) if NODE_SETTINGS.exists() else None
-    return found[0] if found else "double_sign_check_height = 0"
 
 
 def replace_file(path: Path, text: str, user: NodeUser) -> None:
@@ -194,7 +188,6 @@ class Node:
         self.copied: dict[str, str] = {}
         # as they were at its start
         self.settings = APP_SETTINGS.read_text() if APP_SETTINGS.exists() else ""
-        self.signer_check = read_signer_check()
         self.mark = Mark(0, "", 0, 0)
         self.ignores_sigterm = False
         self.shutdown_s: float = SHUTDOWN_S
@@ -388,8 +381,6 @@ class Node:
             (self.private_home / "data/halted").write_text(
                 json.dumps({"executed": self.mark.height})
             )
-        config = self.private_home / "config/config.toml"
-        config.write_text(SIGNER_CHECK.sub(self.signer_check, config.read_text()))
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault
@@ -422,8 +413,6 @@ class Node:
             self.run.last_block = int(block[1] or block[2])
             self.write_data(height=self.run.last_block)
             self.nodes.network.record_own_block(self.mark.height)
-        elif "votes from now on" in line:
-            self.run.votes_at = now()
         elif "UPGRADE" in line:
             self.copy_file("upgrade-info.json", HOME / "data/upgrade-info.json")
         elif "AppHash" in line:

@@ -1,5 +1,5 @@
-"""A node for chain.others that can get stuck, lag or answer slowly. It is a copy of validator 1,
-and no one upgrades it."""
+"""A node for chain.others that can get stuck, lag, or answer slowly or not at all. It is a copy of
+validator 1, and no one upgrades it."""
 
 import asyncio
 import shutil
@@ -75,6 +75,9 @@ class Source:
             while now() < period.until:
                 if ailment == "is slow":
                     await self.answer_late()
+                elif ailment == "is silent":
+                    self.process.send(signal.SIGSTOP)
+                    await asyncio.sleep(BLOCK_S)
                 else:
                     write_peers(
                         HOME,

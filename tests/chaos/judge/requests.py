@@ -223,7 +223,11 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> Viola
         is_kept = status.answer.get("errand") == "maintenance" and not history.find_commands(
             latest.at, status.at, "pause"
         )
-        return Violation(status.at, "a maintenance continues after `unpause`") if is_kept else None
+        if not is_kept:
+            return None
+        has_word = history.has_word or "--force" in latest.line
+        excuses = () if has_word else excuse(history, latest.at, status.at, "no-other-node")
+        return Violation(status.at, "a maintenance continues after `unpause`", excuses=excuses)
     if not is_at_rest(status):
         return None
     if latest.is_a("pause"):

@@ -5,7 +5,7 @@ from .circumstances import DUE_S
 from .excuses import excuse
 from .facts import Violation, Violations, list_own_starts, measure_absence
 from .key import is_barrable_boot, list_boots_next_to_spare, list_starts_next_to_spare
-from .own_check import list_votes_next_to_spare
+from .witness import list_pauses_without_witness, list_starts_without_evidence
 
 NOTICED_S = 60  # within which an agent has looked at the RPC and at the signing state
 
@@ -14,7 +14,8 @@ def check_one_signer(history: History) -> Violations:
     """Two starts within a second cannot know of each other. Without process.home, only its RPC
     shows a node that runs outside of the driver."""
     yield from list_starts_next_to_spare(history)
-    yield from list_votes_next_to_spare(history)
+    yield from list_pauses_without_witness(history)
+    yield from list_starts_without_evidence(history)
     yield from list_boots_next_to_spare(history)
     for run in list_own_starts(history):
         if run.next_to and run.at - run.next_to.at >= 1:

@@ -26,7 +26,7 @@ NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
 }
 HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
     "driver": {"process": 3, "systemd": 1, "docker": 1, "command": 1},
-    "others": {"yes": 4, "no": 1},
+    "others": {"yes": 4, "none": 1, "no": 0},
     "pace": {"usual": 1, "quick": 1, "slow": 1},
     "genesis": {"plain": 14, "link": 1, "elsewhere": 1},
     "signer": {"local": 12, "remote": 2, "signs_on": 1},

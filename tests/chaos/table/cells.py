@@ -102,14 +102,14 @@ def find_due(cell: Cell, host: dict[str, str]) -> Due:
     # The operator's commands do not tell the agent of an exit, so that looks like a slow start.
     if cell.rule == "FAILS" and host["driver"] == "command":
         return DUES["LATE"]
-    if (cell.rule, cell.trouble, host["others"]) == ("SWITCH", "hangs", "no"):
+    if (cell.rule, cell.trouble, host["others"]) == ("SWITCH", "hangs", "none"):
         return DUES["BLIND"]
     return DUES[cell.rule]
 
 
 def explain_impossible(cell: Cell, host: dict[str, str]) -> str:
     """Returns why the cell cannot be played on this host, or "" if it can."""
-    is_blind, is_idle = host["others"] == "no", host["chain"] == "idle"
+    is_blind, is_idle = host["others"] == "none", host["chain"] == "idle"
     if is_idle and cell.trouble == "jailed":
         return "the idle chain is DCL, which jails no one"
     if is_idle and cell.name == "turn/spare-dies/after":

@@ -8,18 +8,18 @@ from .cells import Cell, explain_impossible, list_cells
 
 VARIED = {
     "driver": ("process", "systemd", "docker", "command"),
-    "others": ("yes", "no"),
+    "others": ("yes", "none"),
     "boot": ("no", "yes"),  # between the trouble and the command
     "chain": ("busy", "idle"),
     # One types the command once, after the alert. The other does not wait for it, and repeats it.
     "operator": ("patient", "hasty"),
 }
 CALM_HOSTS = (
-    ("process", "no", "busy"),
+    ("process", "none", "busy"),
     ("process", "yes", "idle"),
     ("systemd", "yes", "busy"),
-    ("docker", "no", "idle"),
-    ("command", "no", "busy"),
+    ("docker", "none", "idle"),
+    ("command", "none", "busy"),
 )
 ROUNDS_MAX = 50
 Pair = tuple[tuple[str, str], tuple[str, str]]

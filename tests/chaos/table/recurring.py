@@ -28,7 +28,7 @@ def list_recurring_cells() -> list[tuple[str, dict[str, str]]]:
             f"recurring/{part}/{down_s}",
             {
                 "driver": drivers[(row + column // 2) % len(drivers)],
-                "others": "yes" if part == "spare" or (row + column) % 2 else "no",
+                "others": "yes" if part == "spare" or (row + column) % 2 else "none",
                 "chain": "busy",
             },
         )
