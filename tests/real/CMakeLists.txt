@@ -92,7 +92,7 @@ stagger_pytest(real_node_errors real 1800 test_node_errors.py ${with_peers})
 stagger_script(real_first_day real 2400 ${with_few_peers} ${builds})
 stagger_pytest(real_handover real 5400 test_handover.py ${with_few_peers} ${builds})
 stagger_pytest(real_spare real 1800 test_spare.py ${with_peers})
-stagger_pytest(real_spare_look real 3600 test_spare_look.py ${with_peers}) # needs root and mmdebstrap
+stagger_pytest(real_witness real 3600 test_witness.py ${with_peers}) # needs root and mmdebstrap
 stagger_pytest(real_spare_docker real 900 test_spare_docker.py ${with_peers}) # needs root and docker.io
 stagger_script(real_spare_kira real 1800 ${with_peers})
 stagger_pytest(real_history real 2400 test_history.py ${with_peers})
@@ -100,6 +100,7 @@ stagger_pytest(real_stalls real 1200 test_stalls.py ${with_peers})
 stagger_pytest(real_pages real 2400 test_pages.py ${with_peers}) # needs root and mmdebstrap
 stagger_pytest(real_silent_tunnel real 600 test_silent_tunnel.py ${with_few_peers})
 stagger_pytest(real_frozen_agent real 900 test_frozen_agent.py ${with_peers})
+stagger_pytest(real_nightly real 1200 test_nightly.py ${with_peers})
 stagger_pytest(real_skip real 1200 test_skip.py ${with_peers})
 stagger_pytest(real_outage real 3600 test_outage.py ${with_peers})
 stagger_pytest(real_genesis real 1800 test_genesis.py ${with_peers}) # ten geneses, each made and started

@@ -186,7 +186,7 @@ def main() -> None:
         start_hosts(VotingNet("cosmos", 4, "--external-nodes"), kinds, supervisors) as hosts,
     ):
         for host in (one for one in hosts if isinstance(one, BootingHost)):
-            host.set_up()
+            host.set_up("--others", "none")
             host.resume_agent()
             host.await_rest()
             if isinstance(host, UnitHost):

@@ -197,7 +197,7 @@ def main() -> None:
     ):
         others, host = [one for one in hosts[:-1] if isinstance(one, DockerHost)], hosts[-1]
         assert isinstance(host, ComposeHost)
-        host.set_up("--signs-on=yes", "--attempts=1")
+        host.set_up("--signs-on=yes", "--attempts=1", "--others=none")
         assert not read_warning(host), read_warning(host)
         (host.folder / "compose.override.yaml").unlink()
         assert re.match("warning .*would bring the old image back", read_warning(host)), (

@@ -1,6 +1,5 @@
-"""Follows MOVE.md's recipe for a spare on real sekaid, with an agent that has no chain.others. The
-operator types `unpause` while the spare still signs, and the node is restarted and killed before it
-has peers.
+"""Follows MOVE.md's recipe for a spare on real sekaid, with an agent that has one witness. The
+operator types `unpause` while the spare still signs, and the witness does not answer.
 
     STAGGER=build/dev/stagger python3 -m tests.real.kira_spare
 """
@@ -15,12 +14,13 @@ from contextlib import ExitStack, suppress
 from typing import Any
 
 from tests.real.network import HOST, P2P_PORT, RealNet, set_values
-from tests.support.net import GONE, STAGGER, dies_with_me, need_stagger, poll
+from tests.runbook.world import SwitchableProxy
+from tests.support.net import STAGGER, dies_with_me, need_stagger, poll
 
 PATIENCE_S = 600
 AFTER_BLOCKS = 12
 STATE = "data/priv_validator_state.json"
-SETTING = "double_sign_check_height = 8"
+FAILED = 4
 
 
 def wait_until(question: Callable[[], object], what: str) -> None:
@@ -30,15 +30,15 @@ def wait_until(question: Callable[[], object], what: str) -> None:
 class KiraHost:
     """The agent runs node 0, as `stagger setup --yes --runtime process` configures it."""
 
-    def __init__(self, net: RealNet, stack: ExitStack) -> None:
+    def __init__(self, net: RealNet, stack: ExitStack, witness: str) -> None:
         self.net, self.stack, self.home = net, stack, net.home_of(0)
         self.conf, self.config = net.dir / "agent.conf", self.home / "config/config.toml"
         self.key = str(self.home / "account.key")
         self.type(
             *("setup", "--yes", "--runtime", "process", "--user", "root"),
             *("--node-home", str(self.home), "--key-file", self.key),
+            *("--others", witness),
         )
-        assert "\nothers" not in self.conf.read_text()
         net.stop_node(0)
         stack.callback(self.kill_node)
         self.agent = self.spawn("agent", STAGGER, "run", "--config", str(self.conf))
@@ -81,13 +81,6 @@ class KiraHost:
             "the validator signs",
         )
 
-    def await_next_start(self, cause: Callable[[], None]) -> None:
-        before = self.find_node()
-        cause()
-        wait_until(
-            lambda: self.find_node() not in (0, before) and self.net.answers(0), "the node starts"
-        )
-
     def start_spare(self) -> subprocess.Popen[bytes]:
         home, port = self.net.dir / "spare", self.net.base_port + self.net.count
         for folder in ("config", "data"):
@@ -114,60 +107,26 @@ class KiraHost:
         self.await_blocks(AFTER_BLOCKS)
         return spare
 
-    def cut_off(self) -> None:
-        """The others dial its usual port, and it dials no one."""
-        port = self.net.base_port + self.net.count + 1 + P2P_PORT
-        set_values(
-            self.config,
-            {
-                ("rpc", "unsafe"): "true",
-                ("p2p", "laddr"): f'"tcp://{HOST}:{port}"',
-                ("p2p", "persistent_peers"): '""',
-            },
-        )
 
-    def connect(self) -> None:
-        peers = [
-            f"{self.net.node_id(one)}@{HOST}:{self.net.base_port + P2P_PORT + one}"
-            for one in (1, 2)
-        ]
-        self.net.call(
-            0, "dial_peers", peers=peers, persistent=True, unconditional=False, private=False
-        )
-
-
-def check_return_without_spare(host: KiraHost) -> None:
-    config = host.config.read_text()
+def check_return_without_spare(host: KiraHost, _: SwitchableProxy) -> None:
     host.type("pause", "--force", "--stop", "--reason", "work", "--wait")
     host.await_blocks(AFTER_BLOCKS)
-    host.await_next_start(lambda: host.type("unpause"))
-    assert "looks for a spare" in (host.net.dir / "agent.log").read_text()
+    host.type("unpause", "--wait")
     host.await_signing()
-    wait_until(lambda: host.config.read_text() == config, "the setting is gone")
 
 
-def check_unpause_next_to_spare(host: KiraHost) -> None:
+def check_unpause_next_to_spare(host: KiraHost, witness: SwitchableProxy) -> None:
     wait_until(lambda: host.read_status()["state"] in ("IDLE", "DONE"), "the turn is over")
     host.type("pause", "--force", "--stop", "--reason", "the spare signs", "--wait")
+    witness.leads_to("")
     spare = host.start_spare()
-    host.cut_off()
     state = (host.home / STATE).read_text()
-    host.await_next_start(lambda: host.type("unpause"))
-    host.await_next_start(lambda: host.type("reboot", "--now"))
-    host.await_next_start(host.kill_node)
-    assert SETTING in host.config.read_text()
-    host.agent.send_signal(signal.SIGSTOP)  # so that only the node can notice the spare
-    with suppress(*GONE):
-        host.connect()
-    wait_until(lambda: not host.find_node(), "the node exits")
-    host.agent.send_signal(signal.SIGCONT)
-    wait_until(lambda: "elsewhere" in str(host.read_status()["concerns"]), "the alarm")
-    host.await_blocks(4)
+    words = [STAGGER, "unpause", "--wait", "--config", str(host.conf)]
+    assert subprocess.run(words, check=False, timeout=PATIENCE_S).returncode == FAILED
     assert (host.find_node(), (host.home / STATE).read_text()) == (0, state)
     spare.terminate()
     spare.wait()
-    host.await_next_start(lambda: host.type("unpause", "--force"))
-    host.connect()
+    host.type("unpause", "--force", "--wait")
     host.await_signing()
 
 
@@ -176,9 +135,12 @@ def main() -> None:
     os.environ.pop("STAGGER_CONFIG", None)
     with RealNet("kira", 4) as net, ExitStack() as stack:
         try:
-            host = KiraHost(net, stack)
+            witness = SwitchableProxy(net.urls[1])
+            host = KiraHost(net, stack, witness.url)
+            config = host.config.read_text()
             for check in (check_return_without_spare, check_unpause_next_to_spare):
-                check(host)
+                check(host, witness)
+                assert host.config.read_text() == config
                 print(f"{check.__name__}: passed", flush=True)
         finally:
             with suppress(OSError):

@@ -22,7 +22,7 @@ from tests.support.net import STAGGER, poll
 
 PATIENCE_S = 300
 HOME = "/var/lib/node/.simapp"
-SETUP = f"stagger setup --yes --runtime process --node-home {HOME}"
+SETUP = f"stagger setup --yes --runtime process --others none --node-home {HOME}"
 UNIT = f"""[Service]
 User=node
 ExecStart=/usr/local/bin/simd start --home {HOME}

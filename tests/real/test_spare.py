@@ -1,7 +1,6 @@
 """A spare with the validator's key, on seven real nodes of Cosmos SDK 0.50. The agent is as
 `stagger setup --yes --others URL` leaves it. While the spare signs, nothing starts a second node. A
-last test counts how often an agent without chain.others is in time after a boot. After a
-maintenance it need not be: the node looks for the spare itself (OwnCheck).
+last test counts how often an agent without chain.others is in time after a boot.
 
     pytest -s tests/real/test_spare.py
 """
@@ -21,7 +20,6 @@ from tests.fleet.place import own_world
 from tests.real import test_patches, test_trial
 from tests.real.network import HOST, P2P_PORT, set_values
 from tests.real.peers import peer
-from tests.support.agent_case import METHODS, Proxy
 from tests.support.net import STAGGER, poll
 
 STATE = "data/priv_validator_state.json"
@@ -304,93 +302,6 @@ class Spare(SpareCase):
         print(
             f"  in {in_time} of {ROUNDS} rounds the node was stopped before it signed", flush=True
         )
-
-
-class OwnCheck(SpareCase):
-    """The agent has no chain.others, and reaches its node through a proxy that can be late."""
-
-    young = 12
-
-    def setUp(self) -> None:
-        self.late_s = 0.0
-        url = self.fleet.url(0)
-        proxy = self.enterContext(Proxy(url, dict.fromkeys(METHODS, self.answer_late)))
-        assert url in self.host.without_others
-        self.host.conf.write_text(self.host.without_others.replace(url, proxy.here))
-        self.host.restart()
-        self.config = self.host.tree / "config/config.toml"
-        self.original = self.config.read_text()
-        super().setUp()
-
-    def answer_late(self, _: object, answer: object) -> object:
-        time.sleep(self.late_s)
-        return answer
-
-    def await_due_check(self) -> None:
-        record = self.host.agent_dir / "key.json"
-        poll(
-            lambda: (
-                record.exists()
-                and 0 < json.loads(record.read_text())["check_due_ms"] < time.time() * 1000
-            ),
-            "the clock counts ten blocks",
-            PATIENCE_S,
-            0.3,
-        )
-
-    def await_original_settings(self) -> None:
-        poll(lambda: self.config.read_text() == self.original, "the setting is gone", 60, 0.3)
-
-    def count_hits(self) -> int:
-        log = (self.host.agent_dir / "node.log").read_text(errors="replace")
-        return log.count("Failed to start consensus state: found signature")
-
-    def unpause_next_to_spare(self, late_s: float) -> None:
-        self.pause()
-        self.start_spare()
-        self.await_due_check()
-        state, hits = (self.host.tree / STATE).read_text(), self.count_hits()
-        self.late_s = late_s
-        self.assertEqual(self.host.command("unpause")[0], 0)
-        self.expect_down()
-        self.await_original_settings()
-        self.assertEqual((self.host.tree / STATE).read_text(), state)
-        if late_s:  # otherwise the agent can have been quicker
-            self.assertEqual(self.count_hits(), hits + 1)
-        self.late_s = 0
-        self.stop_spare()
-        shutil.copy(self.spare_home / STATE, self.host.tree / STATE)
-        self.assertEqual(self.host.command("unpause", "--force")[0], 0)
-        self.first = self.height()
-        self.signs()
-
-    def test_next_to_a_spare(self) -> None:
-        self.unpause_next_to_spare(0)
-
-    def test_next_to_a_spare_with_late_answers(self) -> None:
-        self.unpause_next_to_spare(2)
-
-    def test_without_a_spare(self) -> None:
-        self.pause()
-        until, starts = self.height() + WATCHED_BLOCKS, self.host.count_starts()
-        poll(lambda: self.height() > until, "blocks pass", PATIENCE_S, 0.3)
-        self.assertEqual(self.host.command("unpause", "--wait")[0], 0)
-        self.await_original_settings()
-        self.assertEqual(self.host.count_starts(), starts + 1)
-
-    def test_the_chain_waits_for_it(self) -> None:
-        """Two more validators are away, so the node finds its own last signature."""
-        net, hits = self.fleet.net, self.count_hits()
-        away = (net.count - 2, net.count - 1)
-        for number in away:
-            net.stop_node(number)
-            self.addCleanup(net.start_node, number, wait=False)
-        self.pause()
-        self.await_due_check()
-        halted = self.height()
-        self.assertEqual(self.host.command("unpause")[0], 0)
-        poll(lambda: self.height() > halted + 3, "the chain continues", PATIENCE_S, 0.3)
-        self.assertEqual((self.count_hits(), self.config.read_text()), (hits + 1, self.original))
 
 
 pytestmark = pytest.mark.own_process

@@ -70,7 +70,7 @@ class UrgentPatches(Scenario):
 
     def add_others(self) -> None:
         operator = self.operator
-        assert not re.search(r"(?m)^others", Path(operator.env["STAGGER_CONFIG"]).read_text())
+        assert re.search(r"(?m)^others = none", Path(operator.env["STAGGER_CONFIG"]).read_text())
         operator.agent.terminate()
         operator.agent.wait()
         operator.env["STAGGER_CHAIN_OTHERS"] = ",".join(self.net.urls[i] for i in OTHERS)
