@@ -111,9 +111,8 @@ stagger_pytest(test_second_signer_all long 1200 test_second_signer.py EXCEPT Mai
 stagger_pytest(test_second_signer_boot long 600 test_second_signer.py ONLY Boot PROPERTIES COST 200) # relies on work taking time
 stagger_pytest(test_second_signer_snapshot long 300 test_second_signer.py ONLY Snapshot SnapshotWithPause ON_CLOCK)
 stagger_pytest(test_second_signer_wrong_home long 300 test_second_signer.py ONLY WrongHome ON_CLOCK)
-stagger_pytest(test_own_check long 1800 test_own_check.py EXCEPT ImpossibleInTerminal Reboot RebootOfListener ON_CLOCK)
-stagger_pytest(test_own_check_reboot long 600 test_own_check.py ONLY Reboot RebootOfListener) # the clock has its own dates of files
-stagger_pytest(test_own_check_terminal long 300 test_own_check.py ONLY ImpossibleInTerminal) # the clock has no /dev/tty
+stagger_pytest(test_witness long 1800 test_witness.py EXCEPT Terminal ON_CLOCK)
+stagger_pytest(test_witness_terminal long 300 test_witness.py ONLY Terminal) # the clock has no /dev/tty
 stagger_pytest(test_lone_node long 600 test_lone_node.py ON_CLOCK)
 stagger_pytest(test_loaded long 600 test_loaded.py ON_CLOCK)
 stagger_pytest(test_before_stop long 900 test_before_stop.py ON_CLOCK)

@@ -153,7 +153,7 @@ class Turns(Case):
     def test_a_repair_does_not_get_the_blocks_of_the_failed_restart_before_it(self):
         """The node is the only source, so the agent reads all those blocks at the end."""
         self.agent.stop()
-        self.agent.write(chain__others=None)
+        self.agent.write(chain__others="none")
         self.agent.start().until(lambda status: status.get("signing"), "it signs")
         self.net.next_blocks(5, node=1)
         program = self.home / "cosmovisor/genesis/bin/node"

@@ -69,7 +69,7 @@ class Patch(unittest.TestCase):
         that the rollback needs no turn."""
         world = self.enterContext(World("cosmos"))
         net = world.devnet("cosmos", 7)
-        world.ready(0, {**world.in_its_hands(0), "chain.others": None})
+        world.ready(0, {**world.in_its_hands(0), "chain.others": "none"})
         binary, copy = (
             world.program_of(0),
             net.home_of(0) / "cosmovisor/.stagger-backups/running/folder/bin/node",

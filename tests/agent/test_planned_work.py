@@ -51,6 +51,7 @@ class PlannedWork(unittest.TestCase):
                 {
                     "charter.block_time": None,
                     "account.key_file": None,
+                    "chain.others": "none",
                     "agent.expected": "2m",
                     "limits.retry": None,
                     "runtime.driver": "process",

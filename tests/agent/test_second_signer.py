@@ -31,14 +31,14 @@ class Case(unittest.TestCase):
     """The agent runs node 0, which notes its signing state at each start."""
 
     chain = "cosmos"
-    validators = 4
+    devnet_options = ()
 
     def choose_settings(self):
         return {}
 
     def setUp(self):
         self.world = self.enterContext(World(self.chain))
-        self.net = self.world.devnet(validators=self.validators)
+        self.net = self.world.devnet(self.chain, 4, *self.devnet_options)
         self.home, self.spare = self.net.home_of(0), self.enterContext(Spare(self.net))
         settings = self.world.in_its_hands()
         program, self.starts = self.world.program_of(0), self.net.home / "starts"
@@ -757,7 +757,7 @@ class Liar(Case):
 
 class Copies(Case):
     def choose_settings(self):
-        return {"chain.others": None}
+        return {"chain.others": "none"}
 
     def change_genesis(self, **members):
         path = self.home / "config/genesis.json"

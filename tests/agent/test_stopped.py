@@ -51,7 +51,7 @@ class Case(unittest.TestCase):
 
 class Maintenance(Case):
     def test_a_stray_node_is_named_and_left_alive(self):
-        self.start_agent(self.world.in_its_hands(chain__others=None))
+        self.start_agent(self.world.in_its_hands(chain__others="none"))
         begin_maintenance(self.agent)
         stray = start_stray_node(self.world)
         concern = self.await_concern("runs")
@@ -83,7 +83,7 @@ class Maintenance(Case):
         self.assertEqual(self.agent.command("status", "--check")[0], 2)
 
     def test_unpause_says_that_it_cannot_see_a_spare(self):
-        self.start_agent(self.world.in_its_hands(chain__others=None))
+        self.start_agent(self.world.in_its_hands(chain__others="none"))
         begin_maintenance(self.agent)
         status, said = self.agent.command("unpause", "--wait")
         self.assertEqual(status, 0, said)

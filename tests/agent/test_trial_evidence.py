@@ -209,7 +209,7 @@ class BusyChain(Case):
         self.assertEqual(agent.command("pause", "--force", "--reason", "work", "--wait")[0], 0)
 
     def test_a_trial_waits_on_a_new_chain(self) -> None:
-        agent = self.start_agent({"chain.others": None})
+        agent = self.start_agent({"chain.others": "none"})
         self.stop_for_maintenance(agent)
         self.stop_others()
         for home in map(self.net.home_of, range(4)):

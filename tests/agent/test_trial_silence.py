@@ -109,7 +109,7 @@ class MovedPort(test_trial_evidence.Case):
     def setUp(self) -> None:
         self.start_network("cosmos", "--signed-blocks-window", "100")
         self.place_version("upgrades/v2", test_trial_evidence.OLD)
-        self.agent = self.start_agent({"chain.others": None, "limits.trial": "1m"})
+        self.agent = self.start_agent({"chain.others": "none", "limits.trial": "1m"})
         self.net.next_blocks(10)
         self.port = self.net.urls[0].rsplit(":", 1)[1]
         self.new_port = str(int(self.port) + 1000)

@@ -60,6 +60,7 @@ class Scripted(unittest.TestCase):
                 self.net,
                 0,
                 {
+                    "chain.others": "none",
                     "runtime.driver": "command",
                     "process.home": self.home,
                     "upgrade.at_height": "yes",

@@ -5,8 +5,9 @@ from __future__ import annotations
 import signal
 import time
 
-from tests.runbook.world import Acts, World, scene
+from tests.runbook.world import Acts, SwitchableProxy, World, scene
 from tests.support.spare import Spare
+from tests.support.strays import begin_maintenance
 
 
 def delay_starts(world: World, line: str) -> None:
@@ -67,6 +68,19 @@ def stalls_again_and_again(world: World) -> None:
         time.sleep(25)
         world.signal(0, signal.SIGCONT)
         net.next_blocks(5, 1)
+
+
+@scene("spare-not-ruled-out", says="maintenance", limit_s=200, chains=("cosmos",))
+def witness_is_away(world: World) -> None:
+    """The only witness fails during a maintenance, and is back once `unpause` has given up."""
+    net = world.devnet("cosmos", 4, "--signed-blocks-window", "10000")
+    witness = SwitchableProxy(net.urls[1])
+    agent = world.ready(0, world.in_its_hands(chain__others=witness.url))
+    begin_maintenance(agent)
+    witness.leads_to("")
+    agent.command("unpause")
+    time.sleep(130)
+    witness.leads_to(net.urls[1])
 
 
 @scene("spare-silent", chains=("cosmos",))

@@ -30,9 +30,9 @@ class Spare:
     def __exit__(self, *_: object) -> None:
         self.stop()
 
-    def start(self, next_to_node: bool = False) -> None:
-        """Starts it, the first time on a copy of the validator's home, and waits until it has
-        signed a few blocks. The devnet lets two nodes run with one key only with `next_to_node`."""
+    def launch(self, next_to_node: bool = False) -> None:
+        """Starts it, the first time on a copy of the validator's home. The devnet lets two nodes
+        run with one key only with `next_to_node`."""
         program = self.net.home / "spare-program"
         if not self.home.exists():
             for folder in ("config", "data"):
@@ -49,6 +49,10 @@ class Spare:
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,
         )
+
+    def start(self, next_to_node: bool = False) -> None:
+        """Launches it, and waits until it has signed a few blocks."""
+        self.launch(next_to_node)
         before = read_signed_height(self.home)
         first = poll(
             lambda: (now := read_signed_height(self.home)) > before and now, "the spare signs"
