@@ -25,6 +25,7 @@ add_library(stagger_coord STATIC
     lots.c
     member.c
     misses.c
+    need.c
     open.c
     outlook.c
     owner.c

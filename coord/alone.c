@@ -29,6 +29,8 @@ static bool would_node_be_missed(const struct step *s)
 {
     const struct coord *c = s->c;
     bool down = c->node.known && !c->node.reachable;
+    if (c->node.is_need_unknown)
+        return true;
     if (alone_is_blind(s->view))
         return !down;
     if (!view_pulse(s->view, c->head))

@@ -104,6 +104,7 @@ enum coord_reason {
     REASON_ALERT,           /* what the operator watches says no */
     REASON_TOO_FEW,         /* no more members than min_validators */
     REASON_AT_WORK,         /* its node is worked on by hand */
+    REASON_NEED_UNKNOWN,    /* no present blocks show whether the chain can spare the node */
     REASON_COUNT,
 };
 
@@ -272,6 +273,7 @@ struct coord_node {
     /* It runs although a rollback between turns has failed. The journals of agents that repeated
      * each such rollback never have this, so they replay as they were. */
     bool might_be_repaired;
+    bool is_need_unknown; /* it might sign, and the view is too old to show that (need.h) */
 };
 
 struct coord_plan {

@@ -452,8 +452,8 @@ static struct stop_facts weigh_need(const struct coord *c, const struct view *vi
     const int64_t own = view_validator(view, c->self)->power;
     if (silent_chain(view) && c->policy->can_halt_chain)
         facts = stop_weigh_powers((struct stop_powers){.own = own, .total = pulse->members_weight});
-    facts.has[STOP_NEEDED_NOW] =
-        !facts.has[STOP_ALWAYS_NEEDED] && !others_make_blocks(c, view, pulse);
+    facts.has[STOP_NEEDED_NOW] = !facts.has[STOP_ALWAYS_NEEDED] &&
+                                 (c->node.is_need_unknown || !others_make_blocks(c, view, pulse));
     return facts;
 }
 
@@ -467,7 +467,7 @@ enum coord_reason rules_fatal(const struct coord *c, const struct view *view,
         return REASON_NOT_MEMBER;
     const struct stop_facts need = weigh_need(c, view, pulse);
     if (stop_decide((struct stop_wish){.cause = STOP_FOR_MAINTENANCE_NOW}, &need).answer != STOP_GO)
-        return REASON_LAST_MEMBER;
+        return c->node.is_need_unknown ? REASON_NEED_UNKNOWN : REASON_LAST_MEMBER;
     if (is_too_close(c, view))
         return REASON_SPACING;
     if (c->plan.pending && !c->plan.voted_yes && rules_window_closed(c, view, chain_now))

@@ -108,6 +108,10 @@ static const struct {
     [REASON_ALERT] = {"alert", "an alert that blocks turns is firing (limits.alerts)"},
     [REASON_AT_WORK] = {"at-work",
                         "this validator is paused for work by hand; `stagger unpause` ends that"},
+    [REASON_NEED_UNKNOWN] =
+        {"need-unknown",
+         "no present blocks show whether the chain can spare this node, which might be signing; "
+         "check its RPC, or restart it all the same with `stagger reboot --now`"},
     [REASON_TOO_FEW] =
         {"too-few",
          "the network has only its minimum of validators: none can pause until others join"},

@@ -73,7 +73,7 @@ static bool has_just_entered_set(const struct coord *c, const struct view *view)
  * one. */
 bool coord_is_missed(const struct coord *c, const struct view *view)
 {
-    if (!has_no_recent_signature(c, view))
+    if (c->node.is_need_unknown || !has_no_recent_signature(c, view))
         return true;
     return c->policy->trial && coord_in_set(c, view) && turn_node_in_step(c, view) &&
            (c->mute.ms == INSTANT_NEVER.ms || instant_since(c->head_seen, c->mute) < SILENT_MS ||

@@ -359,6 +359,8 @@ bool change_yields_to_repair(struct step *s)
 static bool is_neither_signing_nor_synced(const struct step *s)
 {
     const struct coord *c = s->c;
+    if (c->node.is_need_unknown)
+        return false;
     bool signs = view_pulse(s->view, c->head) && coord_in_set(c, s->view) &&
                  view_signed(s->view, c->self, c->head) && !coord_has_halted(c);
     return !signs && (c->node.known || !c->memory.lost) && !turn_node_in_step(c, s->view);

@@ -522,6 +522,7 @@ add_library(stagger_node STATIC
     state/loaded.c
     state/log.c
     state/look.c
+    state/need.c
     state/pace.c
     state/permit.c
     state/queries.c

@@ -153,7 +153,7 @@ static bool same_node(const struct coord_node *a, const struct coord_node *b)
            (a->lag <= 2) == (b->lag <= 2) && (a->new_blocks > 0) == (b->new_blocks > 0) &&
            a->stalled == b->stalled && a->halted == b->halted && a->young == b->young &&
            a->overdue == b->overdue && a->unproven == b->unproven && a->final == b->final &&
-           a->might_be_repaired == b->might_be_repaired;
+           a->might_be_repaired == b->might_be_repaired && a->is_need_unknown == b->is_need_unknown;
 }
 
 /* Reports the exit of a version on trial to a driver that does not see it. A step or anyone who

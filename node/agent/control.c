@@ -3,18 +3,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "coord/need.h"
 #include "node/agent/boot_pause.h"
 #include "node/agent/check_answer.h"
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/recorder.h"
 #include "node/base/json_value.h"
+#include "node/state/need.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 #include "node/backup/backup_run.h"
+#include "node/vitals/writer.h"
 
-#define BLOCKS_WAIT_MS 2000
+#define BLOCKS_WAIT_MS (NEED_ANSWER_MS + 500) /* so that a question without an answer is late */
 #define UPGRADE_WAIT_MS 8000 /* a plan and its votes take several questions in a row */
 #define BLOCKS_AGAIN_MS 10
 
@@ -29,6 +32,8 @@ static void carry_out_urgent_request(struct agent *agent)
         return;
     if (agent_is_ready(agent))
         agent_show_head(agent);
+    if (agent_request_skips_turn(&request))
+        agent_tell_node(agent);
     if (request.question == ASK_UPGRADE)
         control_answer(client, upgrade_command(agent, agent_upgrade_words[request.upgrade]));
     else
@@ -43,7 +48,8 @@ static bool can_read_own_node(const struct agent *agent)
 static bool are_blocks_outdated(const struct agent *agent, int64_t since_ms)
 {
     return can_read_own_node(agent) && (agent->vitals.run.answered_ms < since_ms ||
-                                        agent_has_unread_blocks(agent));
+                                        agent_has_unread_blocks(agent) ||
+                                        agent_is_need_unknown(agent));
 }
 
 /* Returns whether the chain's rule for jail, as last read, refuses the time of this request. */
@@ -143,6 +149,8 @@ static void take_command(struct agent *agent, struct control_client *client,
         agent_ask_self(agent);
     keep_until_facts_are_read(agent, client, request);
     feed_look(agent->feed);
+    if (vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_IDLES)
+        writer_ask_peers(agent);
 }
 
 /* --- all requests --- */

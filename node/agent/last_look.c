@@ -12,6 +12,7 @@
 #include "node/guard/guard.h"
 #include "node/home/databases.h"
 #include "node/home/places.h"
+#include "node/state/need.h"
 #include "node/state/permit.h"
 
 static struct stop_wish classify_restart(const struct agent *agent)
@@ -91,12 +92,11 @@ static bool has_turn_lost_proof(const struct agent *agent)
 static bool does_chain_hold_stop(const struct agent *agent, struct stop_wish wish)
 {
     if (agent->owner.doing.cause != CAUSE_TURN || !settings_watches_only(agent->settings) ||
-        stop_heeds(wish, STOP_NOT_ITS_TURN) || !precheck_would_stop_working_node(agent))
+        stop_heeds(wish, STOP_NOT_ITS_TURN))
         return false;
-    struct stop_facts facts = stop_gate_weigh_validator(agent);
-    /* A group's slot can take so long that the agent has lost sight of the chain. */
-    facts.has[STOP_NEEDED_NOW] |=
-        agent->group && !agent_is_follower(agent) && !agent_is_ready(agent);
+    if (!precheck_would_stop_working_node(agent) && !agent_is_need_unknown(agent))
+        return false;
+    const struct stop_facts facts = stop_gate_weigh_validator(agent);
     return stop_decide(wish, &facts).answer != STOP_GO;
 }
 

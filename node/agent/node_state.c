@@ -5,6 +5,8 @@
 #include "node/agent/internal.h"
 #include "node/guard/guard.h"
 #include "node/guard/stopped.h"
+#include "node/state/need.h"
+#include "node/state/permit.h"
 #include "node/vitals/writer.h"
 
 /* The chain counts as stopped only after this long if no operator has asked for work since its last
@@ -23,15 +25,6 @@ static bool awaits_answer_after_block(const struct agent *agent, int64_t at_ms)
     const struct vitals_run *run = &agent->vitals.run;
     return (run->awaited_ms != 0 || writer_awaits_node(agent)) && run->answers &&
            at_ms - run->answer.block.made_ms < HALTED_MS;
-}
-
-/* Returns whether that answer is about the signatures of a block that is still recent. Two late
- * answers in a row take longer than the look after a stall. */
-static bool awaits_signatures(const struct agent *agent)
-{
-    const struct vitals *vitals = &agent->vitals;
-    return awaits_answer_after_block(agent, zclock_mono()) && !vitals_is_follower(vitals) &&
-           vitals_get_height(vitals) > vitals->signatures.checked_height;
 }
 
 /* Returns whether the chain makes no blocks, or the node has missed an upgrade and so signs
@@ -73,10 +66,8 @@ static bool is_mute_on_idle_chain(const struct vitals *vitals)
  * not proven, so it counts only if the operator has asked since the node last worked. */
 static bool is_evidence_overdue(const struct agent *agent)
 {
-    const struct vitals *vitals = &agent->vitals;
-    const bool rings =
-        agent->excuses.answer == ALARM_RINGS && vitals_measure_evidence_ms(vitals) >= RINGS_MS;
-    return rings && !vitals_is_signing_unseen(vitals) && !awaits_signatures(agent);
+    return agent->excuses.answer == ALARM_RINGS &&
+           vitals_measure_evidence_ms(&agent->vitals) >= RINGS_MS;
 }
 
 /* Returns whether a requested restart costs no signature because the node is stuck, keeps exiting,
@@ -129,6 +120,13 @@ static bool is_maintenance_a_repair(const struct agent *agent)
             is_mute_on_idle_chain(&agent->vitals));
 }
 
+static bool is_stop_harmless(const struct agent *agent, const struct coord_node *node)
+{
+    if (has_chain_stopped(agent, node) || is_restart_harmless(agent, node))
+        return true;
+    return is_start_in_vain(agent, node) || is_maintenance_a_repair(agent);
+}
+
 /* The open draw checks its permit before each stop, and waits for the next one (permit.h). That
  * wait ends if the turn is cancelled. */
 bool agent_has_stop_lost_proof(const struct agent *agent)
@@ -138,11 +136,14 @@ bool agent_has_stop_lost_proof(const struct agent *agent)
         return false;
     if (core->memory.step == STEP_START)
         return agent->node.lapsed_ms != 0;
-    if (core->memory.step != STEP_STOP || agent_is_follower(agent) || !agent_is_ready(agent) ||
-        !agent_in_set(agent))
+    if (core->memory.step != STEP_STOP || agent_is_follower(agent))
         return false;
-    if (vitals_is_signing_unseen(&agent->vitals))
-        return true;
+    if (!agent_is_ready(agent))
+        return settings_watches_only(agent->settings) && agent_is_need_unknown(agent);
+    if (!agent_in_set(agent))
+        return false;
+    if (agent_is_need_unknown(agent))
+        return permit_decide(agent, core->memory.expected_ms).why.code != nullptr;
     const bool has_looked_again = agent->look.done_ms > agent->node.step_ms;
     return has_looked_again && !agent->follow.boundaries && agent->vitals.run.answers &&
            !core->node.halted && coord_is_missed(core, agent_view(agent));
@@ -192,18 +193,15 @@ static enum node_patience choose_patience_without_blocks(const struct agent *age
     return runs ? PATIENCE_UNSEEN : PATIENCE_NONE;
 }
 
-/* The core takes no turn for a node that is down and missing from its last blocks, and repeats a
- * failed rollback unless the node is in step. One that votes at the chain's pace is, however late
- * its answers come. */
+/* The core repeats a failed rollback unless the node is in step. One that votes at the chain's pace
+ * is, however late its answers come. */
 static enum node_patience choose_patience(const struct agent *agent)
 {
-    const struct coord_memory *memory = &agent->core.memory;
     if (is_only_slow_on_trial(agent))
         return PATIENCE_SLOW;
     if (has_rollback_failed_between_turns(agent) && is_seen_to_vote(agent))
         return PATIENCE_REPAIRED;
-    const bool awaits_turn = coord_between_turns(memory->state) && memory->errand != ERRAND_NONE;
-    return awaits_turn && vitals_is_signing_unseen(&agent->vitals) ? PATIENCE_SLOW : PATIENCE_NONE;
+    return PATIENCE_NONE;
 }
 
 /* --- the whole ---
@@ -260,9 +258,9 @@ struct coord_node agent_derive_node_state(struct agent *agent)
     seen->is_upgrading = !seen->reachable && agent_node_is_upgrading(agent);
     if (!seen->is_upgrading)
         guard_judge_trial(agent, seen);
+    seen->is_need_unknown = agent_is_need_unknown(agent);
     if (!seen->is_upgrading && !is_blind) {
-        seen->halted = has_chain_stopped(agent, seen) || is_restart_harmless(agent, seen) ||
-                       is_start_in_vain(agent, seen) || is_maintenance_a_repair(agent);
+        seen->halted = !seen->is_need_unknown && is_stop_harmless(agent, seen);
         facts.patience = choose_patience(agent);
     }
     return vitals_describe_for_core(&agent->vitals, facts);

@@ -14,6 +14,7 @@
 #include "node/home/places.h"
 #include "node/runtime/hook_check.h"
 #include "node/runtime/start_obstacle.h"
+#include "node/state/need.h"
 #include "node/upgrade/report.h"
 #include "node/upgrade/upgrade.h"
 
@@ -132,6 +133,28 @@ bool precheck_would_stop_working_node(const struct agent *agent)
            agent->vitals.process.state != VITALS_PROCESS_DOWN;
 }
 
+/* An agent that has just started has seen no block yet, which shows no halt. */
+static bool might_chain_have_halted(const struct agent *agent)
+{
+    const enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
+    return chain == VERDICT_CHAIN_HALTED ||
+           (chain == VERDICT_CHAIN_UNKNOWN && vitals_is_node_stalled(&agent->vitals));
+}
+
+/* Returns whether the node counts as working although no block can show that: it might sign unseen,
+ * or it answers in a halt, whose end needs its vote. */
+static bool does_node_work_unseen(const struct agent *agent)
+{
+    const bool is_in_halt = might_chain_have_halted(agent) || agent->follow.halted;
+    return agent_is_need_unknown(agent) || (is_in_halt && agent->vitals.run.answers &&
+                                            agent->vitals.process.state != VITALS_PROCESS_DOWN);
+}
+
+static bool do_checks_apply(const struct agent *agent)
+{
+    return precheck_would_stop_working_node(agent) || does_node_work_unseen(agent);
+}
+
 static const char *choose_finding(const struct start_findings *findings, bool has_binary)
 {
     return *findings->of_host || !has_binary ? findings->of_host : findings->of_binary.text;
@@ -141,27 +164,20 @@ static bool is_request_checked(const struct agent *agent, const struct agent_req
 {
     const struct stop_wish unforced = {.cause = stop_gate_classify_request(agent, request).cause};
     return request->question == ASK_REBOOT && request->owner == REQUEST_OF_OPERATOR &&
-           stop_heeds(unforced, STOP_CANNOT_START) && precheck_would_stop_working_node(agent);
-}
-
-/* An agent that has just started has seen no block yet, which shows no halt. */
-static bool can_request_wait(const struct agent *agent, const struct agent_request *request)
-{
-    const enum verdict_chain chain = vitals_judge_chain(&agent->vitals);
-    bool has_no_blocks = chain == VERDICT_CHAIN_HALTED ||
-                         (chain == VERDICT_CHAIN_UNKNOWN && vitals_is_node_stalled(&agent->vitals));
-    return is_request_checked(agent, request) && !has_no_blocks &&
-           !agent_node_or_chain_is_upgrading(agent);
+           stop_heeds(unforced, STOP_CANNOT_START) && do_checks_apply(agent);
 }
 
 bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request)
 {
-    return *request->target && can_request_wait(agent, request);
+    const bool might_mend_chain =
+        might_chain_have_halted(agent) || agent_node_or_chain_is_upgrading(agent);
+    return *request->target && is_request_checked(agent, request) && !might_mend_chain;
 }
 
 bool precheck_protects_data(const struct agent *agent, const struct agent_request *request)
 {
-    return request->owner != REQUEST_OF_OPERATOR || can_request_wait(agent, request);
+    return request->owner != REQUEST_OF_OPERATOR ||
+           (is_request_checked(agent, request) && !agent_node_or_chain_is_upgrading(agent));
 }
 
 /* Returns whether a turn is yet to stop the node for a restart or a patch, and heeds this. */
@@ -213,7 +229,7 @@ const char *precheck_get_finding(const struct agent *agent, const struct agent_r
 /* Returns whether the latest blocks show that a validator's node signs nothing. */
 static bool is_validator_mute(const struct agent *agent)
 {
-    return !agent_is_follower(agent) && agent_is_ready(agent) &&
+    return !agent_is_follower(agent) && agent_is_ready(agent) && !does_node_work_unseen(agent) &&
            !view_live(agent_view(agent), agent->core.self);
 }
 
@@ -278,21 +294,38 @@ json_t *precheck_judge_request(struct agent *agent, const struct agent_request *
     return NULL;
 }
 
+/* Returns whether status has a reason to advise the restart of a node that runs: it has not loaded
+ * its latest files, or signs nothing. */
+static bool might_restart_be_advised(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const bool runs = vitals->run.answers || vitals->run.stage == VITALS_UNANSWERED;
+    if (!runs || !agent_node_is_free(agent) || !coord_between_turns(agent->core.memory.state))
+        return false;
+    for (enum loaded_part part = 0; part < LOADED_PART_COUNT; part++)
+        if (loaded_has_changed(&agent->guard.loaded, part))
+            return true;
+    return vitals_is_node_silent(vitals) || vitals_is_node_stuck(vitals);
+}
+
 void precheck_poll(struct agent *agent)
 {
     struct start_findings *findings = &agent->node.findings;
     if (!agent->runtime || !runtime_traits(agent->runtime)->starts)
         return;
-    bool has_turn =
-        does_turn_heed(agent, STOP_CANNOT_START) && precheck_would_stop_working_node(agent);
-    bool has_stop = has_turn || (agent->node.arming.height > 0 && agent_node_is_free(agent));
+    bool has_turn = does_turn_heed(agent, STOP_CANNOT_START) && do_checks_apply(agent);
+    bool is_for_advice = !has_turn && might_restart_be_advised(agent);
+    bool has_stop = has_turn || (agent->node.arming.height > 0 && agent_node_is_free(agent)) ||
+                    (is_for_advice && !agent_node_or_chain_is_upgrading(agent));
     bool has_finding = *choose_finding(findings, has_stop) != '\0';
     int64_t age_ms = zclock_mono() - findings->checked_ms;
     int64_t again_ms = has_finding ? FINDING_AGAIN_MS : FRESH_MS;
-    if (has_turn ? age_ms >= again_ms : age_ms >= UPGRADE_AGAIN_MS && is_upgrade_ahead(agent)) {
+    bool is_due = age_ms >= (has_turn ? again_ms : UPGRADE_AGAIN_MS);
+    bool is_for_work = is_due && (has_turn || is_upgrade_ahead(agent));
+    if (is_for_work || (is_due && is_for_advice)) {
         bool had_host_finding = *findings->of_host != '\0';
-        bool is_full = findings->all_checked_ms == 0 ||
-                       zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS;
+        bool is_full = is_for_work && (findings->all_checked_ms == 0 ||
+                                       zclock_mono() - findings->all_checked_ms >= ALL_AGAIN_MS);
         /* The loop waits for the binary, so an unchanged one is tried only once a minute. */
         bool is_new_minute = zclock_mono() / MINUTE_MS != findings->checked_ms / MINUTE_MS;
         if (has_stop && !had_host_finding)

@@ -6,6 +6,7 @@
  *     a request that waits for its turn            keeps waiting, with an alert
  *     an arming without a turn                     waits, with an alert
  *     a turn that is about to stop the node        is given back
+ *     a restart that status would advise           gives way to the finding
  *     an upgrade that is to come                   is not ready (upgrade/hindrance.h)
  *
  * coord/HOST.md, "Checks before a stop", has the exceptions. */
@@ -29,7 +30,8 @@ json_t *precheck_find_doubt(const struct agent *agent, const struct agent_reques
  * rollback is not, and neither is the repair of a node or a chain that does not work. */
 bool precheck_can_patch_wait(const struct agent *agent, const struct agent_request *request);
 
-/* Repeats the checks while a request or an upgrade waits. Call it each second. */
+/* Repeats the checks while a request or an upgrade waits, or status might advise a restart. Call it
+ * each second. */
 void precheck_poll(struct agent *agent);
 
 /* Returns whether the stop that is about to happen has to be given up. */
@@ -43,12 +45,12 @@ const char *precheck_get_proof(const struct agent *agent, const struct agent_req
 /* Returns whether the findings prove that for the version that was checked last. */
 bool precheck_has_proof(const struct start_findings *findings);
 /* Returns whether a loss of the node's data counts against the request. It does not against the
- * operator's repair of a node or a chain that does not work. */
+ * operator's repair of a node that does not work, or of an upgrade. */
 bool precheck_protects_data(const struct agent *agent, const struct agent_request *request);
 
 /* Returns whether the checks were made a moment ago. */
 bool precheck_is_fresh(const struct agent *agent);
-/* Returns whether they are being repeated, because a request or an upgrade waits. */
+/* Returns whether they are being repeated by precheck_poll(). */
 bool precheck_is_current(const struct agent *agent);
 /* Makes all checks for the installed version. */
 void precheck_repeat_checks(struct agent *agent);

@@ -9,6 +9,7 @@
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/state/need.h"
 #include "node/state/permit.h"
 #include "node/status/incident.h"
 #include "node/upgrade/steps.h"
@@ -46,8 +47,7 @@ bool restart_takes_request(const struct agent *agent, const struct agent_request
         return true;
     bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
     bool is_down = agent->vitals.process.state == VITALS_PROCESS_DOWN;
-    bool is_silent =
-        vitals_is_node_silent(&agent->vitals) && !vitals_is_signing_unseen(&agent->vitals);
+    bool is_silent = vitals_is_node_silent(&agent->vitals) && !agent_is_need_unknown(agent);
     bool is_useless = is_silent || is_down || agent->guard.signing.needs_restart;
     bool is_down_at_height = is_down && agent->node.awaits_upgrade && !agent->node.halted &&
                              !agent_upgrade_has_node(agent) && !agent_is_in_maintenance(agent);
@@ -90,7 +90,10 @@ json_t *restart_list_costs(const struct agent *agent)
     if (is_member && left >= 0 && left < INT64_MAX)
         json_array_append_new(
             costs, json_sprintf("the chain jails it after %" PRId64 " more missed blocks", left));
-    if (need.has[STOP_ALWAYS_NEEDED] || need.has[STOP_NEEDED_NOW])
+    if (need.has[STOP_NEEDED_NOW] && agent_is_need_unknown(agent))
+        json_array_append_new(costs, json_string("the chain might halt until this node is back, "
+                                                 "since no present blocks show who else signs"));
+    else if (need.has[STOP_ALWAYS_NEEDED] || need.has[STOP_NEEDED_NOW])
         json_array_append_new(costs, json_string(WARNING_CHAIN_HALTS));
     if (group.code)
         json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
@@ -169,7 +172,7 @@ int64_t restart_check_stop(struct agent *agent)
     bool has_new_evidence =
         vitals_measure_evidence_ms(&agent->vitals) < HALTED_MS && agent->vitals.run.answers;
     if (agent->look.done_ms <= agent->node.step_ms ||
-        (!has_new_evidence && !vitals_is_signing_unseen(&agent->vitals)))
+        (!has_new_evidence && !agent_is_need_unknown(agent)))
         return 0;
     agent_say(agent, LEVEL_UNUSUAL, "the node works again, so it is not stopped without a turn");
     if (restart_get_typed_request(agent))

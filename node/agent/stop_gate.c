@@ -12,6 +12,7 @@
 #include "node/guard/guard.h"
 #include "node/guard/witness.h"
 #include "node/runtime/start_obstacle.h"
+#include "node/state/need.h"
 #include "node/state/permit.h"
 #include "node/status/concern_stopped.h"
 #include "node/upgrade/target.h"
@@ -94,8 +95,21 @@ static bool would_stop_cost_signatures(const struct agent *agent)
            view_live(agent_view(agent), agent->core.self) && agent_in_set(agent);
 }
 
+/* Counts no other validator as live. Old blocks still show the node's own share of the power. */
+static struct stop_facts weigh_without_present_blocks(const struct agent *agent)
+{
+    if (!agent_is_ready(agent) || !agent_in_set(agent))
+        return (struct stop_facts){.has[STOP_NEEDED_NOW] = true};
+    const struct view *view = agent_view(agent);
+    return stop_weigh_powers(
+        (struct stop_powers){.own = view_validator(view, agent->core.self)->power,
+                             .total = view_pulse(view, view_head(view))->members_weight});
+}
+
 struct stop_facts stop_gate_weigh_validator(const struct agent *agent)
 {
+    if (agent_is_need_unknown(agent))
+        return weigh_without_present_blocks(agent);
     if (!would_stop_cost_signatures(agent))
         return (struct stop_facts){};
     const struct view *view = agent_view(agent);

@@ -26,7 +26,7 @@ json_t *stop_gate_refuse(const struct agent *agent, const struct agent_request *
                          enum stop_obstacle first, enum stop_obstacle last);
 
 /* Returns the facts about the chain's need of a validator that stays in the set while its node is
- * down. There are none if it signs nothing anyway. */
+ * down. There are none if it signs nothing anyway. Without evidence it is needed (need.h). */
 struct stop_facts stop_gate_weigh_validator(const struct agent *agent);
 
 /* --- last_look.c --- */

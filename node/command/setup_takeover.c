@@ -502,6 +502,7 @@ bool setup_check_chain_can_spare(struct setup *setup, struct fault *fault)
     if (setup->host.root_fd >= 0 || !node || (!node->runs && !*node->unit) ||
         node->by_agent == runtime_driver(setup->after)->is_parent || was_interrupted(setup))
         return true;
+    takeover.facts.runs_otherwise = node->runs;
     (void)open_session(&takeover, &unused); /* without one, the chain is not known */
     bool can_stop = takeover_check_stop(&takeover, setup, fault);
     session_close(&takeover.session);

@@ -4,6 +4,7 @@
 #include "node/base/stall.h"
 #include "node/group/internal.h"
 #include "node/guard/guard.h"
+#include "node/state/need.h"
 
 #define LOOK_AGAIN_MS 20
 #define SLOT_AGAIN_MS 1000
@@ -32,8 +33,7 @@ static bool is_validator_mute(const struct agent *agent)
 {
     bool is_asked = agent->group->wanted.ms == 0 ||
                     agent->turn.asked_ms > agent->vitals.signatures.evidence.made_ms;
-    bool is_overdue =
-        agent->excuses.has_rung && is_asked && !vitals_is_signing_unseen(&agent->vitals);
+    bool is_overdue = agent->excuses.has_rung && is_asked && !agent_is_need_unknown(agent);
     if (agent->guard.signing.needs_restart || is_overdue)
         return true;
     /* The core judges at its own block. The view can be ahead, with the validator back in the

@@ -270,8 +270,9 @@ static void code_node(struct code *code, struct coord_node *n)
 {
     code_flags(code,
                (bool *const[]){&n->known, &n->stalled, &n->halted, &n->young, &n->overdue,
-                               &n->unproven, &n->final, &n->is_upgrading, &n->might_be_repaired},
-               9);
+                               &n->unproven, &n->final, &n->is_upgrading, &n->might_be_repaired,
+                               &n->is_need_unknown},
+               10);
     n->reachable = code_flag(code, n->reachable);
     n->catching_up = code_flag(code, n->catching_up);
     n->key_matches = code_flag(code, n->key_matches);

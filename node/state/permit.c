@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "node/base/share.h"
+#include "node/state/need.h"
 #include "node/state/role.h"
 #include "node/state/pace.h"
 #include "proto/base/input.h"
@@ -105,7 +106,8 @@ static struct agent_permit find_permit_in_draw(const struct agent *agent)
  * sign after all. */
 static struct agent_permit decide_for_follower(const struct agent *agent)
 {
-    if (role_is_node_in_set(agent) && agent->vitals.run.answers && !agent->core.node.halted)
+    const bool might_sign = agent->vitals.run.answers || agent_is_need_unknown(agent);
+    if (role_is_node_in_set(agent) && might_sign && !agent->core.node.halted)
         return (struct agent_permit){
             .why = reason_format(PERMIT_IS_VALIDATOR, true,
                                  "this node signs for a validator, and must not stop without a "

@@ -3,10 +3,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
+#include "node/state/need.h"
 #include "node/status/concern.h"
 #include "node/status/status.h"
 #include "node/backup/swap.h"
@@ -17,6 +19,7 @@
 /* A node that works can need this long, and so many blocks, for its first signature. */
 #define FIRST_SIGNATURE_MS 30000
 #define FIRST_SIGNATURE_BLOCKS 3
+#define FINDING_MS 6000 /* the checks before a stop are repeated sooner while they matter */
 
 bool advice_is_safe(const struct agent *agent, const struct shell_line *remedy)
 {
@@ -72,10 +75,24 @@ static struct advice advise_wait_for_restore(const struct agent *agent)
                : advice_say("wait, since the previous version is being restored");
 }
 
+struct advice advise_before_restart(const struct agent *agent)
+{
+    const struct start_findings *found = &agent->node.findings;
+    const char *cause = *found->of_host ? found->host_cause : found->of_binary.text;
+    const bool is_proof =
+        *cause && !found->can_be_repaired && is_recent(found->checked_ms, FINDING_MS);
+    if (!is_proof || vitals_has_run_ended(&agent->vitals) || vitals_is_node_down(&agent->vitals))
+        return ADVICE_NONE;
+    return advice_offer(SHELL_LINE("stagger", "check"),
+                        "keep it running, since it could not start again; mend what this finds");
+}
+
 struct advice advise_restart(const struct agent *agent)
 {
+    const struct advice check = advise_before_restart(agent);
     const struct advice earlier = advise_earlier_version(agent);
     const struct shell_line reboot = SHELL_LINE("stagger", "reboot");
+    const struct shell_line reboot_now = SHELL_LINE("stagger", "reboot", "--now");
     if (advice_exists(&earlier))
         return earlier;
     if (vitals_is_signer_away(&agent->vitals))
@@ -86,6 +103,12 @@ struct advice advise_restart(const struct agent *agent)
                               "restart it");
     if (agent->core.memory.step == STEP_RESTORE && agent->core.memory.attempts == 0)
         return advise_wait_for_restore(agent);
+    if (advice_exists(&check))
+        return check;
+    if (agent_is_need_unknown(agent) && advice_is_safe(agent, &reboot_now))
+        return advice_withhold_if(
+            guard_might_migrate_unseen(agent),
+            advice_offer(reboot_now, "restart it, although the chain might need it"));
     if (!advice_is_safe(agent, &reboot))
         return runtime_driver(agent->settings)->starts
                    ? advice_say("wait for the agent to finish its work on it")

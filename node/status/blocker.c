@@ -451,6 +451,9 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     if (!agent_is_ready(agent))
         return explain_core_refusal(agent, REASON_CATCHING_UP);
     bool resting = (state == COORD_IDLE || state == COORD_DONE) && !status->wanted;
+    if (status->wanted && coord_between_turns(state) && agent->core.node.is_need_unknown &&
+        (status->still || !agent->core.node.reachable))
+        return explain_core_refusal(agent, REASON_NEED_UNKNOWN);
     if (status->still && !resting)
         return explain_no_blocks(agent);
     if (state == COORD_PAUSING && agent->core.told == REASON_WINDOW)

@@ -15,11 +15,24 @@ void concern_set_case(struct concern *concern, enum problem_code code, const cha
     problem_name_case(code, subject, concern->about);
 }
 
-/* Lets no command that the agent would refuse be the one to type (C4). */
+static bool offers_plain_restart(const struct advice *step)
+{
+    const struct shell_line *line = &step->command;
+    if (!advice_offers_command(step) || line->count < 2 ||
+        strcmp(shell_word_at(line, 1), "reboot") != 0)
+        return false;
+    return line->count == 2 || (line->count == 3 && strcmp(shell_word_at(line, 2), "--now") == 0);
+}
+
+/* Lets no command that the agent would refuse be the one to type (C4), nor a restart that would
+ * leave the node down. */
 static void withhold_refused_commands(const struct agent *agent, struct problem *problem)
 {
     for (struct advice *step = problem->steps; step < problem->steps + problem->step_count;
          step++) {
+        const struct advice check = advise_before_restart(agent);
+        if (advice_exists(&check) && offers_plain_restart(step))
+            *step = check;
         if (advice_offers_command(step) && advice_is_safe(agent, &step->command))
             break;
         step->is_conditional = true;

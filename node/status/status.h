@@ -154,6 +154,8 @@ void advise_ways_out(const struct agent *agent, enum error_cause cause, struct a
                      struct problem *problem);
 /* Advises how to restart a node that runs and does not work. */
 struct advice advise_restart(const struct agent *agent);
+/* Returns what has to come before a restart, if the node runs and could not start again. */
+struct advice advise_before_restart(const struct agent *agent);
 /* Says how a maintenance continues in which the operator stops the node. */
 struct advice_text advise_stop_by_hand(const struct agent *agent);
 /* Advises how to roll back the change that is in progress or on trial. */

@@ -364,6 +364,7 @@ void world_tell_node(struct member_world *w)
     event.node.halted = w->node.halted;
     event.node.young = w->node.young;
     event.node.might_be_repaired = w->node.might_be_repaired;
+    event.node.is_need_unknown = w->node.is_need_unknown;
     give(w, &event);
 }
 

@@ -68,7 +68,7 @@ struct world_node {
     bool up, stuck; /* stuck: it runs and shows no block */
     bool catching_up;
     bool foreign_key;
-    bool stalled, halted, young, might_be_repaired; /* as coord_node has them */
+    bool stalled, halted, young, might_be_repaired, is_need_unknown; /* as coord_node has them */
     uint32_t new_blocks;
     uint64_t lag;
 };

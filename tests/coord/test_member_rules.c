@@ -270,6 +270,15 @@ static void last_member(struct member_world *w)
     world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
 }
 
+static void need_unknown(struct member_world *w)
+{
+    world_begin(w, NULL);
+    w->node.is_need_unknown = true;
+    world_tell_node(w);
+    world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
+    assert_int_equal(world_sent(w, TX_PAUSE), 0);
+}
+
 static void busy(struct member_world *w)
 {
     world_begin_offline(w);
@@ -357,6 +366,7 @@ static const struct {
     {REASON_BY_HAND, paused_by_hand, SAID},
     {REASON_BY_UPGRADE, paused_by_an_upgrade, SAID},
     {REASON_LAST_MEMBER, last_member, SAID},
+    {REASON_NEED_UNKNOWN, need_unknown, SAID},
     {REASON_BUSY, busy, SAID},
     {REASON_AT_WORK, worked_on_by_hand, SAID},
     {REASON_NOT_PAUSED, nothing_to_unpause, SAID},
