@@ -7,7 +7,7 @@ import signal
 import pytest
 
 from tests.agent.test_before_stop import TYPO, expect, read_version, start_agent
-from tests.runbook.world import World
+from tests.runbook.world import SwitchableProxy, World
 
 
 @pytest.fixture(name="world")
@@ -92,6 +92,78 @@ def test_an_urgent_patch_looks_at_the_chain_again_after_its_hook(world, tmp_path
     (tmp_path / "go").touch()
     agent.until(lambda status: status["state"] == "WAITING", "it waits for a turn")
     assert world.net.pid(0) == pid
+
+
+def start_agent_behind_proxy(world, **settings):
+    proxy = SwitchableProxy(world.net.urls[0])
+    return start_agent(world, "v2", chain__node=proxy.url, **settings), proxy
+
+
+def try_forced_pause(agent):
+    return agent.talk("pause", force=True, reason="disk", dry_run=True)
+
+
+@pytest.mark.parametrize("world", [("cosmos", 5), ("kira", 5)], indirect=True)
+def test_old_blocks_permit_no_stop_of_a_node_that_signs(world):
+    agent, proxy = start_agent_behind_proxy(world, chain__others="none")
+    pid = world.net.pid(0)
+    assert try_forced_pause(agent)["ok"]
+    proxy.leads_to("")
+    agent.asked(lambda: not try_forced_pause(agent)["ok"], "the forced pause is refused")
+    assert agent.talk("pause", force=True, reason="disk")["code"] == "need-unknown"
+    assert agent.talk("reboot", now=True, force=True, to="v2")["code"] == "need-unknown"
+    assert not agent.talk("ok-to-stop")["ok_to_stop"]
+    assert agent.talk("reboot", now=True, dry_run=True)["ok"]
+    assert world.net.pid(0) == pid
+    proxy.leads_to(world.net.urls[0])
+    agent.asked(lambda: try_forced_pause(agent)["ok"], "present blocks permit it")
+
+
+@on("cosmos", 5)
+def test_a_witness_shows_that_the_chain_can_spare_a_silent_node(world):
+    agent, proxy = start_agent_behind_proxy(world)
+    proxy.leads_to("")
+    world.net.next_blocks(100, 1)
+    agent.asked(lambda: try_forced_pause(agent)["ok"], "the witness's blocks permit it")
+
+
+@on("cosmos", 5)
+def test_a_node_whose_state_stands_still_is_not_needed(world):
+    agent = start_agent(world, "v2", chain__others="none")
+    world.signal(0, signal.SIGSTOP)
+    world.net.next_blocks(100, 1)
+    agent.asked(lambda: agent.talk("reboot", now=True, to="v2")["ok"], "the patch is accepted")
+
+
+def test_the_latest_block_of_a_chain_that_rests_is_present():
+    with World("dcl") as world:
+        world.devnet("dcl", 5, "--empty-blocks", "10m")
+        agent = world.ready(0, world.in_its_hands(0, chain__others="none"))
+        agent.until(lambda status: status["node"]["course"] == "rests", "the chain rests")
+        assert try_forced_pause(agent)["ok"]
+
+
+@on("cosmos", 4)
+def test_a_node_that_answers_in_a_halt_is_checked_before_its_stop(world):
+    agent, pid = start_agent(world, "v2"), world.net.pid(0)
+    for number in (2, 3):
+        world.net.node("stop", number)
+    world.wait_for("chain-stopped")
+    settings = world.net.home_of(0) / "config/app.toml"
+    settings.write_text(TYPO)
+    agent.until(
+        lambda status: "stagger check" in [one["remedy"] for one in status["concerns"]],
+        "it advises the check",
+    )
+    assert "stagger reboot" not in [one["remedy"] for one in agent.status()["concerns"]]
+    for request in ({}, {"now": True}, {"to": "v2"}):
+        assert agent.talk("reboot", **request)["code"] == "cannot-start"
+    assert world.net.pid(0) == pid
+    settings.write_text("")
+    world.program_of(0).unlink()
+    assert agent.talk("reboot")["code"] in ("cannot-start", "target")
+    assert agent.talk("reboot", to="v2")["ok"]
+    world.until(lambda: read_version(world) == "v2", "the patch replaces the binary")
 
 
 @on("dcl", 1)

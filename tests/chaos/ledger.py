@@ -13,7 +13,8 @@ from .summary import Summary, parse_summary
 def list_harness_sources(folder: Path) -> list[Path]:
     """Returns the files that draw, play and judge. expected.txt is not among them: it changes no
     result."""
-    return sorted(file for file in folder.rglob("*.py") if not file.name.startswith("test_"))
+    files = [*folder.rglob("*.py"), *folder.glob("*.jsonl")]
+    return sorted(file for file in files if not file.name.startswith("test_"))
 
 
 def list_program_parts(program: Path) -> list[Path]:

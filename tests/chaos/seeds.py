@@ -43,6 +43,7 @@ from .slow_stories import (
 )
 from .spare_stories import SPARE_STORIES
 from .stop_stories import STOP_SEEDS, draw_stop_story
+from .stored_stories import STORED_STORIES
 from .story import SUBJECTS, Story, draw_general_story, draw_mishap_story, draw_story
 from .trouble_stories import (
     EXTENSION_SEEDS,
@@ -76,6 +77,8 @@ def draw_story_of_any_subject(seed: int) -> Story:
 
 
 def draw_any_story(seed: int) -> Story:
+    if seed in STORED_STORIES:
+        return STORED_STORIES[seed]
     if seed in FIXED_NETWORKS:
         return FIXED_NETWORKS[seed](seed)
     if seed in ANY_SUBJECT_SEEDS:

@@ -77,3 +77,22 @@ def test_a_second_signer_that_the_agent_has_seen_lifts_the_turn_until_unpause(hi
 
 def test_a_stalled_agent_is_absent_only_for_its_stall(history):
     assert (measure_absence(history, 500, 700), measure_absence(history, 601, 700)) == (45, 0)
+
+
+@pytest.mark.parametrize(
+    ("line", "target", "status", "count"),
+    [
+        ("pause --force --reason work", "", 0, 1),
+        ("pause --force --reason work", "", 2, 0),
+        ("reboot --now --to v2", "v2", 0, 1),
+        ("reboot --now", "", 0, 0),
+    ],
+)
+def test_no_force_but_a_plain_restart_stops_a_node_that_the_chain_needs(
+    history, line, target, status, count
+):
+    history.stalls = []
+    history.commands = [Command(600, f"stagger {line}", target, status=status)]
+    assert count_violations(history) == 0
+    history.shortages = [Period(300)]
+    assert count_violations(history) == count

@@ -10,6 +10,7 @@ from ..history import Actor, Event, HandOver
 from ..host.host import Host, wait_until
 from ..host.node import Node, Panic
 from ..machine.clock import now
+from ..slow_steps import answer_late
 from ..spare import prepare_home, start_spare
 from .host import OLD_UNIT, HandOverHost
 
@@ -108,6 +109,11 @@ async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_h
             await asyncio.sleep(SIGNATURE_S)
             await type_option(host, option, "refused")
         await asyncio.sleep(SIGNATURE_S)
+    if trouble == "its answers come late":
+        late = host.processes.start_task(answer_late(host, 40, 3 * SIGNATURE_S, "nothing"))
+        await asyncio.sleep(SIGNATURE_S)
+        await type_option(host, option, "refused")
+        await late
     if trouble == "the node hangs":
         expects, host.patience_s = "given up", HANG_S // 2
     with cause_trouble(host, option, trouble):

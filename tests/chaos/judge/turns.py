@@ -1,6 +1,6 @@
 """Judges the stops that had no turn: `turn-or-proof`."""
 
-from ..history import FOREVER, Actor, Event, History, Run
+from ..history import FOREVER, Actor, Command, Event, History, Run
 from ..network import BLOCK_S
 from .excuses import excuse
 from .facts import Violation, Violations
@@ -9,6 +9,7 @@ from .heights import find_unarmed_plan
 AFTERMATH_S = 60  # after a stall, in which a stop can still rest on what was seen before it
 SIGNED_BLOCKS = 8  # a node that has signed so many in a row is needed, whenever the agent looks
 UPGRADE_S = 3 * BLOCK_S  # before the halt, in which a stop belongs to the upgrade
+SEEN_S = 8 * BLOCK_S  # until blocks show that a validator is down
 OWN_TURN = "it is this validator's turn"
 SECOND_SIGNER = "its key signs elsewhere"
 
@@ -64,9 +65,31 @@ def needs_no_turn(history: History, run: Run, at: float) -> bool:
     return is_rollback or is_forced or is_upgrade or is_kept_down_for_spare(history, at)
 
 
+def skips_turn(command: Command) -> bool:
+    """A plain `reboot --now` is the way out, and needs no evidence."""
+    if command.is_a("pause"):
+        return "--force" in command.line
+    return command.is_a("reboot", "rollback") and "--now" in command.line and bool(command.target)
+
+
+def list_forced_halts(history: History) -> Violations:
+    """Yields each command that may skip the turn of a signing node while others are down, whether
+    or not the agent could see that."""
+    for command in filter(skips_turn, history.commands):
+        at = command.at
+        is_needed = any(one.since + SEEN_S < at < one.until for one in history.shortages)
+        signs = any(
+            run.at < at <= min(run.asked_to_stop_at, run.ended_at) and was_signing(history, run, at)
+            for run in history.runs
+        )
+        if command.status == 0 and is_needed and signs:
+            yield Violation(at, "force was accepted for a node that the chain needs", command.line)
+
+
 def check_turn_or_proof(history: History) -> Violations:
     """Yields each stop of a signing node without a turn, after a stall or while its answers came
     late. `good-stays` judges the rollbacks."""
+    yield from list_forced_halts(history)
     causes = {
         "after its own stall": history.stalls,
         "whose answers came late": history.late_answers,
