@@ -7,6 +7,7 @@ add_library(stagger_coord STATIC
     alone.c
     arming.c
     boundary.c
+    budget.c
     change.c
     charter.c
     command.c
@@ -68,6 +69,7 @@ add_library(stagger_coord STATIC
     vitals_stage.c
     way_out.c
     wake.c
+    wal.c
     witness.c
     work.c
 )

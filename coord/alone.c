@@ -67,7 +67,7 @@ bool alone_may_begin(const struct step *s)
     const struct coord_memory *m = &s->c->memory;
     /* A halted chain will never include a pending join. */
     bool stuck = coord_has_halted(s->c) && m->flight.kind == TX_JOIN;
-    if (s->c->policy->group_withholds)
+    if (command_is_withheld(s->c))
         return false;
     return m->errand != ERRAND_NONE && !m->held && !s->c->store_broken &&
            (stuck || !turn_in_flight(s)) && !would_node_be_missed(s) && !is_needed_for_floor(s) &&

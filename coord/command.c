@@ -2,15 +2,29 @@
 #include <assert.h>
 
 #include "coord/coord_internal.h"
+#include "coord/stop.h"
 
 #define FORCES_MAX 5 /* pauses by force, each for an epoch */
+
+static bool is_maintenance_held(const struct coord *c)
+{
+    return c->policy->node_migrates &&
+           stop_heeds((struct stop_wish){.cause = STOP_FOR_MAINTENANCE}, STOP_NO_BACKUP);
+}
+
+bool command_is_withheld(const struct coord *c)
+{
+    return c->policy->group_withholds ||
+           (c->memory.errand == ERRAND_MAINTENANCE && is_maintenance_held(c));
+}
 
 /* While a step is carried out at the node nothing else begins. What is asked for on the way back waits for a turn of its own, unless
  * the node does not work: then it begins at once. */
 static enum coord_reason take_errand(struct step *s, enum coord_errand errand, int64_t expected_ms)
 {
     struct coord_memory *m = &s->c->memory;
-    bool replaces = change_is_useless(s), out = m->state == COORD_OFFLINE;
+    bool waits = s->event->operator.command == COMMAND_PAUSE && is_maintenance_held(s->c);
+    bool replaces = change_is_useless(s) && !waits, out = m->state == COORD_OFFLINE;
     if (out && !replaces)
         return REASON_BUSY;
     bool is_left_running =

@@ -151,6 +151,8 @@ struct coord_policy {
     /* Unless the chain has recorded a pause, a signature ends a turn's steps only if the node is in
      * step, since it can be from before the stop. False only in older journals. */
     bool doubts_signature;
+    /* The node migrates without a backup (stop.h), so a maintenance waits. */
+    bool node_migrates;
 };
 
 struct coord_policy coord_policy_default(void);

@@ -148,6 +148,8 @@ enum coord_reason command_take(struct step *s, enum coord_command command, int64
 void command_force_again(struct step *s);
 /* Returns whether the maintenance that is asked for was forced, so that it must not wait for a turn. */
 bool command_owes_force(const struct coord *c);
+/* Returns whether the host lets no turn begin for the request, not even one without a permit. */
+bool command_is_withheld(const struct coord *c);
 /* In SETTLING, where no one pauses: repeats a forced stop that has failed or was interrupted, or gives it up. */
 void command_repeat_forced_stop(struct step *s);
 /* Returns whether the interrupted stop of an urgent patch can be repeated although the node signs. */

@@ -6,7 +6,7 @@
 /* Starts the turn if there is a permit, and nothing else forbids it. */
 void follower_begin_if_permitted(struct step *s)
 {
-    if (s->event->kind != EVENT_PERMIT || s->c->policy->group_withholds)
+    if (s->event->kind != EVENT_PERMIT || command_is_withheld(s->c))
         return;
     enum coord_reason reason = coord_may_stop(s->c, s->view);
     if (reason != REASON_NONE)

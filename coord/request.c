@@ -79,7 +79,7 @@ static void make_room(struct requests *requests)
 uint64_t requests_accept(struct requests *requests, const struct request *wanted)
 {
     uint64_t latest_id = 0;
-    if (wanted->needs_turn)
+    if (wanted->needs_turn && wanted->kind != REQUEST_RESTART)
         replace_other_versions(requests, REQUEST_WAITING, wanted->version);
     for (uint32_t i = 0; i < requests->count; i++) {
         const struct request *known = &requests->list[i];
@@ -308,6 +308,14 @@ const struct request *requests_find_latest(const struct requests *requests, cons
         if (strcmp(requests->list[i - 1].version, version) == 0)
             return &requests->list[i - 1];
     return NULL;
+}
+
+const char *requests_get_waiting_patch(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (waits_for_turn(&requests->list[i]) && requests->list[i].kind == REQUEST_INSTALL)
+            return requests->list[i].version;
+    return "";
 }
 
 bool requests_is_forced(const struct requests *requests, const char *version)

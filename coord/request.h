@@ -5,7 +5,7 @@
  *        +------------+---------> FAILED, CANCELLED, REPLACED, OUTDATED
  *
  *   R1 requests that wait for a turn share it. A version that the turn will no longer install is
- *      replaced.
+ *      replaced, but never by a restart.
  *   R2 a request is done when it was carried out, and the trial after it is over.
  *   R3 a version that is rolled back, or replaced in its trial, is not done. A restart stays one,
  *      unless the node fails.
@@ -133,6 +133,9 @@ const struct request *requests_find(const struct requests *requests, uint64_t id
 
 /* Returns the latest request that names this version, or NULL. */
 const struct request *requests_find_latest(const struct requests *requests, const char *version);
+
+/* Returns the version that waits for a turn to be installed, or "". */
+const char *requests_get_waiting_patch(const struct requests *requests);
 
 /* Returns whether the latest request for this version is forced. */
 bool requests_is_forced(const struct requests *requests, const char *version);

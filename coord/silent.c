@@ -102,7 +102,7 @@ static void begin_turn_if_allowed(struct step *s)
     if (missed && s->event->kind != EVENT_PERMIT)
         return;
     missed &= !alone_is_blind(s->view); /* a permit without blocks is for a node that is down */
-    if (s->c->policy->group_withholds)
+    if (command_is_withheld(s->c))
         return;
     enum coord_reason reason = REASON_NONE;
     if (missed)

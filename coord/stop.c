@@ -16,33 +16,34 @@ enum cell : char {
  *
  *                                key in doubt
  *                                | migrates
- *                                | | in a halt
- *                                | | | in a failed halt
- *                                | | | | always needed
- *                                | | | | | gets no turn
- *                                | | | | | | its group needs it
- *                                | | | | | | | unnoticed
- *                                | | | | | | | | in maintenance
- *                                | | | | | | | | | needed now
- *                                | | | | | | | | | | not its turn
- *                                | | | | | | | | | | | height near
- *                                | | | | | | | | | | | | no start command
- *                                | | | | | | | | | | | | | cannot start
- *                                | | | | | | | | | | | | | | loses data */
+ *                                | | migrates without a backup
+ *                                | | | in a halt
+ *                                | | | | in a failed halt
+ *                                | | | | | always needed
+ *                                | | | | | | gets no turn
+ *                                | | | | | | | its group needs it
+ *                                | | | | | | | | unnoticed
+ *                                | | | | | | | | | in maintenance
+ *                                | | | | | | | | | | needed now
+ *                                | | | | | | | | | | | not its turn
+ *                                | | | | | | | | | | | | height near
+ *                                | | | | | | | | | | | | | no start command
+ *                                | | | | | | | | | | | | | | cannot start
+ *                                | | | | | | | | | | | | | | | loses data */
 /* clang-format off */
 static const char table[STOP_CAUSE_COUNT][2 * STOP_OBSTACLE_COUNT] = {
-    [STOP_FOR_TURN] =            "R R R F F F w . R w w u F F F",
-    [STOP_FOR_RESTART_NOW] =     "R . R R . . . . R . . . F F F",
-    [STOP_FOR_PATCH_NOW] =       "R . R F F . R . R R . . F F F",
-    [STOP_FOR_MAINTENANCE] =     ". . R R R R w R . w w w . . .",
-    [STOP_FOR_MAINTENANCE_NOW] = ". . R . . . R R . R . . . . .",
-    [STOP_FOR_ROLLBACK] =        "R . R F F F w . R w w u F . .",
-    [STOP_FOR_ROLLBACK_NOW] =    "R . R F F . R . R R . . F . .",
-    [STOP_FOR_SETUP] =           ". . . . F . . . . F . . . . .",
-    [STOP_FOR_ARMING] =          "R R R R u . u . R u . . R R R",
-    [STOP_FOR_SWITCH] =          ". . . . . . . . w . . . R . R",
-    [STOP_FOR_REPAIR] =          ". . . . . . . . . . w . . . .",
-    [STOP_FOR_KEY] =             ". . . . . . . . . . . . . . .",
+    [STOP_FOR_TURN] =            "R R . R F F F w . R w w u F F F",
+    [STOP_FOR_RESTART_NOW] =     "R . F R R . . . . R . . . F F F",
+    [STOP_FOR_PATCH_NOW] =       "R . F R F F . R . R R . . F F F",
+    [STOP_FOR_MAINTENANCE] =     ". . w R R R R w R . w w w . . .",
+    [STOP_FOR_MAINTENANCE_NOW] = ". . . R . . . R R . R . . . . .",
+    [STOP_FOR_ROLLBACK] =        "R . . R F F F w . R w w u F . .",
+    [STOP_FOR_ROLLBACK_NOW] =    "R . . R F F . R . R R . . F . .",
+    [STOP_FOR_SETUP] =           ". . . . . F . . . . F . . . . .",
+    [STOP_FOR_ARMING] =          "R R . R R u . u . R u . . R R R",
+    [STOP_FOR_SWITCH] =          ". . . . . . . . . w . . . R . R",
+    [STOP_FOR_REPAIR] =          ". . . . . . . . . . . w . . . .",
+    [STOP_FOR_KEY] =             ". . . . . . . . . . . . . . . .",
 };
 /* clang-format on */
 

@@ -44,6 +44,7 @@ enum stop_cause {
 enum stop_obstacle {
     STOP_KEY_IN_DOUBT,   /* the restarted node could be a second signer */
     STOP_MIGRATES,       /* the node migrates its data, or the agent is starting it */
+    STOP_NO_BACKUP,      /* it migrates, and no backup could bring the data back */
     STOP_IN_HALT,        /* the chain has halted for an upgrade, which has the node */
     STOP_IN_FAILED_HALT, /* the same, and that upgrade has failed on this host */
     STOP_ALWAYS_NEEDED,  /* no wait lets the chain spare the node */

@@ -81,7 +81,7 @@ static void count_blanks(struct step *s, enum coord_reason reason)
 
 static void try_join(struct step *s)
 {
-    if (!turn_may_send(s) || s->c->policy->group_withholds)
+    if (!turn_may_send(s) || command_is_withheld(s->c))
         return;
     enum coord_reason reason = coord_may_join(s->c, s->view);
     if (reason != REASON_NONE) {
@@ -269,7 +269,7 @@ static void pause_by_permit(struct step *s, const struct draw *d, uint32_t rank)
                                         .number = {0, (int64_t)d->epoch.n}});
         return;
     }
-    if (c->policy->group_withholds) {
+    if (command_is_withheld(c)) {
         step_say(s, SAY_PERMIT_WITHHELD, (int64_t)d->epoch.n, 0);
         return;
     }

@@ -3,10 +3,11 @@
 
 #include <assert.h>
 
-#define SYNC_SLACK_MS 15000      /* a node that is out of sync for less has stayed in sync */
-#define MIGRATION_PAUSE_MS 30000 /* a migration can rest for so long */
-#define STUCK_MS 20000    /* after a failure, a node that stays behind for so long is stuck */
-#define PASSING_SHARE 850 /* of the share before */
+#include "coord/budget.h"
+
+#define SYNC_SLACK_MS 15000 /* a node that is out of sync for less has stayed in sync */
+#define STUCK_MS 20000      /* after a failure, a node that stays behind for so long is stuck */
+#define PASSING_SHARE 850   /* of the share before */
 #define FAILING_SHARE 600
 #define MUTE_BLOCKS 3     /* one to sign, one that carries the signature, and time to read that */
 #define FAILING_BLOCKS 24 /* fewer do not show a share */
@@ -41,19 +42,22 @@ static bool is_budget_used_up(const struct verdict_account *account, uint64_t un
 
 /* Unseen blocks count as missed, because a version that keeps the node down also keeps the agent
  * from reading blocks. Waiting to see them would mean waiting until the validator is jailed. A
- * signing state that keeps the chain's pace shows that the node is not missing them now.
- *
- * The other conditions name the cases in which a rollback would save nothing. A validator that
- * is out of the set, or on a halted chain, misses no blocks. One that has signed the latest
- * block has stopped missing them, and a rollback would only add another outage. */
-bool verdict_is_over_budget(const struct verdict_account *account,
-                            const struct verdict_evidence *evidence,
-                            const struct verdict_sight *sight)
+ * signing state that keeps the chain's pace shows that the node is not missing them now. */
+enum verdict verdict_judge_budget(const struct verdict_account *account,
+                                  const struct verdict_evidence *evidence,
+                                  const struct verdict_sight *sight)
 {
-    uint64_t unseen = sight->is_signing_state_rising ? 0 : sight->unseen;
-    bool is_missing = unseen > 0 || !evidence->has_signed_last;
-    return sight->is_in_set && is_missing && sight->chain != VERDICT_CHAIN_HALTED &&
-           is_budget_used_up(account, unseen);
+    static const enum verdict verdicts[] = {[BUDGET_KEEP] = VERDICT_OPEN,
+                                            [BUDGET_PAGE] = VERDICT_IN_DANGER,
+                                            [BUDGET_UNDO] = VERDICT_OVER_BUDGET};
+    const uint64_t unseen = sight->is_signing_state_rising ? 0 : sight->unseen;
+    struct budget_facts facts = {};
+    facts.has[BUDGET_IS_LEFT] = !is_budget_used_up(account, unseen);
+    facts.has[BUDGET_OUT_OF_SET] = !sight->is_in_set;
+    facts.has[BUDGET_CHAIN_HALTED] = sight->chain == VERDICT_CHAIN_HALTED;
+    facts.has[BUDGET_SIGNS_AGAIN] = unseen == 0 && evidence->has_signed_last;
+    facts.has[BUDGET_HAS_BACKUP] = sight->has_backup;
+    return verdicts[budget_decide(&facts).answer];
 }
 
 /* --- collecting evidence --- */
@@ -172,10 +176,6 @@ static enum verdict find_failure(const struct verdict_account *account,
                                  const struct verdict_evidence *evidence,
                                  const struct verdict_sight *sight)
 {
-    bool migrates = !evidence->has_opened && !sight->has_signed &&
-                    !has_lasted(evidence->progress, sight, MIGRATION_PAUSE_MS);
-    /* The end of a migration does not make the data fit the previous version again. */
-    bool might_have_migrated = migrates || evidence->has_opened_late;
     if (sight->has_wrong_hash && sight->chain != VERDICT_CHAIN_HALTED)
         return VERDICT_WRONG_HASH;
     if (sight->has_failed_alone && sight->chain != VERDICT_CHAIN_HALTED &&
@@ -187,9 +187,7 @@ static enum verdict find_failure(const struct verdict_account *account,
         return VERDICT_SIGNS_TOO_LITTLE;
     if (has_lasted(evidence->progress, sight, sight->limit_ms))
         return VERDICT_NO_PROGRESS;
-    if (!verdict_is_over_budget(account, evidence, sight))
-        return VERDICT_OPEN;
-    return might_have_migrated && !sight->has_backup ? VERDICT_IN_DANGER : VERDICT_OVER_BUDGET;
+    return verdict_judge_budget(account, evidence, sight);
 }
 
 /* Returns whether the validator's signatures are enough for the version to pass. Those of other
@@ -218,8 +216,6 @@ static bool has_signed_enough(const struct verdict_account *account,
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,
                            const struct verdict_sight *sight)
 {
-    if (sight->answers && !evidence->has_opened)
-        evidence->has_opened_late |= is_budget_used_up(account, sight->unseen);
     note_progress(evidence, sight);
     note_sync(evidence, sight);
     enum verdict failure = find_failure(account, evidence, sight);

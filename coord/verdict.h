@@ -14,8 +14,7 @@
  *     it signs far less than before                       that was one outage
  *     it makes no progress for `limit_ms`                 it is in sync with a chain that is idle or proven to have halted, or it
  *                                                         answers, was installed during a halt, and no one is seen ahead
- *     it misses a block and the budget is used up         there is no backup to return to, and it migrates or has opened its RPC
- *                                                         only after the budget's end
+ *     it misses a block and the budget is used up         there is no backup to return to (budget.h)
  *
  * Progress is a rising height of the node, or a signing state that keeps the chain's pace or gains
  * on it (signing_pace.h). Until the node opens its RPC or signs, work of its processes counts too,
@@ -43,7 +42,7 @@
 enum verdict {
     VERDICT_OPEN,
     VERDICT_PASSED,
-    VERDICT_IN_DANGER, /* the budget is used up, and what might have migrated is left alone */
+    VERDICT_IN_DANGER, /* the budget is used up, and without a backup the operator decides */
     VERDICT_WRONG_HASH,
     VERDICT_SIGNS_NOTHING,
     VERDICT_SIGNS_TOO_LITTLE,
@@ -93,15 +92,13 @@ struct verdict_sight {
     bool is_untried;               /* it has executed no block yet, and the chain will make one */
     bool is_signing_state_rising;  /* at the chain's pace: signing_pace_is_kept() */
     bool is_signing_state_gaining; /* it is behind, and comes closer */
-    bool has_signed; /* its signing state has risen since its start, so any migration is over */
 };
 
 /* What one run of the node has shown. It is zero when the node starts, and when the agent does,
- * apart from has_opened_late and has_signed_last, which the agent keeps with the account. */
+ * apart from has_signed_last, which the agent keeps with the account. */
 struct verdict_evidence {
     struct instant progress; /* the latest */
     bool has_opened;         /* its RPC has answered */
-    bool has_opened_late;    /* the budget was used up at the first answer of a run */
     uint64_t height;
     struct instant in_sync; /* when it last was; 0: never */
     struct instant period;  /* since when it has stayed in sync; 0: it has not */
@@ -123,11 +120,11 @@ uint64_t verdict_budget(uint64_t forgiven, bool previous_works);
 void verdict_count_block(struct verdict_account *account, struct verdict_evidence *evidence,
                          bool is_signed);
 
-/* Returns whether the validator is missing blocks beyond its budget. This holds from the turn's
- * first step on. */
-bool verdict_is_over_budget(const struct verdict_account *account,
-                            const struct verdict_evidence *evidence,
-                            const struct verdict_sight *sight);
+/* Returns the verdict of the budget alone: VERDICT_OPEN, VERDICT_IN_DANGER or VERDICT_OVER_BUDGET.
+ * It holds from the turn's first step on. */
+enum verdict verdict_judge_budget(const struct verdict_account *account,
+                                  const struct verdict_evidence *evidence,
+                                  const struct verdict_sight *sight);
 
 /* Judges the running version. To be called every second or so. */
 enum verdict verdict_judge(const struct verdict_account *account, struct verdict_evidence *evidence,

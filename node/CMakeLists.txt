@@ -15,6 +15,7 @@ add_library(stagger_node STATIC
     agent/control.c
     agent/dry_run.c
     agent/forget.c
+    agent/halt_wal.c
     agent/host.c
     agent/key.c
     agent/last_look.c
@@ -69,6 +70,7 @@ add_library(stagger_node STATIC
     backup/folder.c
     backup/fingerprint.c
     backup/held_room.c
+    backup/kept_wal.c
     backup/linked_program.c
     backup/outside.c
     backup/recorded.c

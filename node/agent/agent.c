@@ -8,6 +8,7 @@
 #include "node/agent/arming.h"
 #include "node/agent/boot_pause.h"
 #include "node/agent/desk.h"
+#include "node/agent/halt_wal.h"
 #include "node/agent/host.h"
 #include "node/agent/backups.h"
 #include "node/agent/internal.h"
@@ -161,6 +162,18 @@ static void update_withholding(struct agent *agent)
     agent_offer_permit_to_follower(agent);
 }
 
+void agent_tell_migration(struct agent *agent)
+{
+    const bool migrates = guard_migrates_without_backup(agent);
+    if (migrates == agent->turn.policy.node_migrates)
+        return;
+    agent->turn.policy.node_migrates = migrates;
+    if (agent->turn.started && agent->follow.ready)
+        journal_append_core(agent->journal, &agent->core);
+    if (!migrates && agent->core.memory.errand == ERRAND_MAINTENANCE)
+        agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
+}
+
 /* Lets each part draw its conclusions from what the agent has seen, and act on them. */
 static void judge_facts(struct agent *agent)
 {
@@ -169,6 +182,7 @@ static void judge_facts(struct agent *agent)
     agent_continue_maintenance(agent);
     boot_pause_poll(agent);
     precheck_poll(agent);
+    agent_tell_migration(agent);
     if (!agent->group) /* a group does this after each look at its members */
         update_withholding(agent);
     agent_role_poll(agent);
@@ -179,6 +193,7 @@ static void judge_facts(struct agent *agent)
     agent_offer_permit_to_follower(agent);
     upgrade_poll(agent);
     arming_poll(agent);
+    halt_wal_poll(agent);
     settle_requests(agent);
     agent_rollcall_poll(agent);
     excuses_poll(agent);
@@ -284,6 +299,7 @@ static void set_policy(struct agent *agent, const struct coord_policy *policy)
     agent->turn.policy.is_follower = agent_is_follower(agent);
     agent->turn.policy.in_group = agent->group || agent->turn.kept.stops_node;
     agent->turn.policy.group_withholds = withholds_turn(agent);
+    agent->turn.policy.node_migrates = guard_migrates_without_backup(agent);
     if (alerts_block(agent->alerts))
         agent->turn.policy.hours_from_min = agent->turn.policy.hours_to_min = COORD_HOURS_NONE;
     if (!agent->turn.started || !agent->follow.ready)

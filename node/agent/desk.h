@@ -99,6 +99,11 @@ MUST_CHECK bool agent_request_from_words(const struct shell_line *command,
                                          struct agent_request *request);
 const char *agent_request_name(const struct agent_request *request); /* "reboot" */
 enum coord_command agent_request_command(const struct agent_request *request);
+/* Returns whether it is a `reboot` that asks for no version and no older data. */
+static inline bool agent_request_only_restarts(const struct agent_request *request)
+{
+    return request->question == ASK_REBOOT && !*request->target && !request->restore;
+}
 /* Returns whether it is `pause --force`, or a patch or a rollback with --now. */
 bool agent_request_skips_turn(const struct agent_request *request);
 /* Returns whether it is one of those, or a plain `reboot --now`. */

@@ -281,17 +281,11 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     json_t *losses = risks ? risks : json_array();
     if (request->question != ASK_REBOOT || restart_takes_request(agent, request))
         return losses;
-    const char *queued = status_compute(agent).target,
-               *backup = undo_get_backup_name(agent, request);
+    const char *backup = undo_get_backup_name(agent, request);
     if (*backup)
         json_array_append_new(
             losses,
             json_sprintf("the present data are lost to the node: %s replaces them", backup));
-    if (*queued && coord_between_turns(agent->core.memory.state) &&
-        strcmp(queued, request->target) != 0)
-        json_array_append_new(
-            losses,
-            json_sprintf("the request for %s, which waits for its turn, is dropped", queued));
     if (agent_is_in_maintenance(agent))
         json_array_append_new(losses, json_string("the maintenance ends"));
     if (is_new_version(run) && !runtime_makes_backups(agent->runtime))

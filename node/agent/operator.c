@@ -361,6 +361,18 @@ static json_t *install_without_turn(struct agent *agent, const struct agent_requ
     return json_pack("{s:b, s:s}", "ok", 1, "note", note);
 }
 
+/* Gives the core a plain restart, and leaves a patch that waits its version, its time and its budget. */
+static json_t *join_waiting_patch(struct agent *agent, const struct agent_request *request)
+{
+    const struct coord_memory *turn = &agent->core.memory;
+    const int64_t patch_ms = turn->errand == ERRAND_REBOOT ? turn->expected_ms : turn->later_ms - 1;
+    struct agent_request joined = *request;
+    if (agent_expected_ms(agent, request) <= patch_ms) /* that adds the waits of any start */
+        joined.expected_ms = patch_ms - agent_expected_ms(agent, &(struct agent_request){.question = ASK_REBOOT});
+    joined.no_budget |= agent->guard.trial.record.is_waived;
+    return obey_reboot(agent, &joined, false);
+}
+
 /* The turn installs it, unless something now prevents that. The predecessor of a version on trial returns with its data: at
  * once while the turn lasts, afterwards in one of its own. */
 static json_t *aim_reboot(struct agent *agent, const struct agent_request *request)
@@ -380,6 +392,8 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
                          : request->restore && request->takes_way_back;
     json_t *warnings = warnings_list_for_request(agent, request);
     agent->desk->is_taking_reboot = true;
+    if (agent_request_only_restarts(request) && *requests_get_waiting_patch(&agent->owner.requests))
+        return warnings_add_to_answer(join_waiting_patch(agent, request), "risks", warnings);
     json_t *object = runtime_aim(agent->runtime, request->target, &fault)
                          ? obey_reboot(agent, request, is_return)
                          : json_refusal(COMMAND_REFUSED, "target", "%s", fault.text);
@@ -415,7 +429,8 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
                              .kind = request->restore ? REQUEST_RETURN : kind,
                              .needs_turn = needs_turn,
                              .is_forced = stop_gate_classify_request(agent, request).is_forced};
-    text_fit(wanted.version, sizeof wanted.version, "%s", needs_turn ? aimed : request->target);
+    text_fit(wanted.version, sizeof wanted.version, "%s",
+             needs_turn && wanted.kind != REQUEST_RESTART ? aimed : request->target);
     uint64_t id = requests_accept(&agent->owner.requests, &wanted);
     agent_save_record(agent);
     recorder_take_request_id(agent, id);
@@ -697,6 +712,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
         return;
     }
     guard_look_at_version(agent);
+    agent_tell_migration(agent);
     undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;

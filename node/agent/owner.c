@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "node/agent/halt_wal.h"
 #include "node/agent/internal.h"
 #include "node/agent/recorder.h"
 #include "node/agent/restart.h"
@@ -88,6 +89,7 @@ static void begin_turn_step(struct agent *agent, enum coord_step_kind step)
     node->facts.at_height = guard_has_reached_upgrade(agent);
     node->facts.health = agent->guard.trial.record.health;
     node->facts.plain = false;
+    node->facts.keeps_wal = halt_wal_might_be_needed(agent);
     node->facts.attempt = attempts + 1;
     node->held = step == STEP_STOP && is_last_signature_due(agent);
     if (step == STEP_STOP) {

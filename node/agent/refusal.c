@@ -121,7 +121,7 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
         refusal = agent_refuse_while_key_is_held(agent, request);
         return refusal ? refusal : find_general_refusal(agent, request);
     }
-    refusal = stop_gate_refuse(agent, request, STOP_KEY_IN_DOUBT, STOP_MIGRATES);
+    refusal = stop_gate_refuse(agent, request, STOP_KEY_IN_DOUBT, STOP_NO_BACKUP);
     if (!refusal && restart_takes_request(agent, request)) {
         refusal = refuse_if_node_cannot_restart(agent, request);
         if (!refusal)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "node/agent/desk.h"
+#include "node/agent/halt_wal.h"
 #include "node/agent/internal.h"
 #include "node/agent/recorder.h"
 #include "node/agent/stop_gate.h"
@@ -206,6 +207,8 @@ static void add_start_facts(void *owner, struct start_facts *facts)
 static enum start_answer take_start_answer(void *owner, enum start_answer answer, struct fault *why)
 {
     answer = guard_apply_start_answer(owner, answer, why);
+    if (start_is_allowed(answer))
+        halt_wal_prepare_start(owner);
     agreed_take_start_answer(owner, answer, why);
     return answer;
 }

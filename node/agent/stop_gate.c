@@ -136,13 +136,22 @@ static json_t *find_key_in_doubt(const struct agent *agent, const struct agent_r
 
 static json_t *find_migration(const struct agent *agent, const struct agent_request *request)
 {
-    const bool only_restarts =
-        request->question == ASK_REBOOT && !*request->target && !request->restore;
-    if (!only_restarts || !guard_is_node_migrating(agent))
+    if (!agent_request_only_restarts(request) || !guard_is_node_migrating(agent))
         return nullptr;
     return json_refusal(COMMAND_REFUSED, "migrating",
                         "the new version has not opened its RPC, so it might be "
-                        "migrating the data: wait, or interrupt it with `stagger reboot --now`");
+                        "migrating the data: wait, or interrupt it with `stagger reboot --now%s`",
+                        guard_migrates_without_backup(agent) ? " --force" : "");
+}
+
+static json_t *find_lack_of_backup(const struct agent *agent, const struct agent_request *request)
+{
+    (void)request;
+    if (!guard_migrates_without_backup(agent))
+        return nullptr;
+    return json_refusal(COMMAND_REFUSED, "migrating",
+                        "the new version might be migrating the data, and no backup could bring "
+                        "them back: wait, or interrupt it with --force");
 }
 
 /* Returns whether the request brings the version that the upgrade waits for, which makes its stop
@@ -322,6 +331,7 @@ json_t *stop_gate_refuse(const struct agent *agent, const struct agent_request *
                                                          const struct agent_request *) = {
         [STOP_KEY_IN_DOUBT] = find_key_in_doubt,
         [STOP_MIGRATES] = find_migration,
+        [STOP_NO_BACKUP] = find_lack_of_backup,
         [STOP_IN_HALT] = find_halt,
         [STOP_IN_FAILED_HALT] = find_failed_halt,
         [STOP_ALWAYS_NEEDED] = find_lasting_need,

@@ -262,8 +262,9 @@ static void list_data_losses(const struct agent *agent, const char *name, uint64
         json_array_append_new(losses, json_string("the node has to catch up from there"));
     json_array_append_new(losses, describe_jail(agent));
     if (vitals_does_halt_stand(&agent->vitals))
-        json_array_append_new(losses, json_string("the node's WAL is lost too, so the validator "
-                                                  "cannot sign the rounds of this halt again"));
+        json_array_append_new(losses,
+                              json_string("if the halt lasts, the agent then restarts the "
+                                          "node with its present WAL, so that it can vote"));
 }
 
 const char *undo_get_backup_name(const struct agent *agent, const struct agent_request *request)

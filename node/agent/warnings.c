@@ -1,10 +1,12 @@
 #include "node/agent/warnings.h"
 
 #include <inttypes.h>
+#include <string.h>
 #include <strings.h>
 
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
+#include "node/agent/restart.h"
 #include "node/agent/stop_gate.h"
 #include "node/backup/backup.h"
 #include "node/base/json_value.h"
@@ -83,6 +85,31 @@ static void warn_of_close_height(const struct agent *agent, const struct agent_r
                      name ? name : agent_facts(agent)->next.name, core.plan.height.n, core.head.n));
 }
 
+/* The core's fact is used, since the node no longer counts as migrating once its stop has begun. */
+static void warn_of_migration(const struct agent *agent, const struct agent_request *request,
+                              json_t *list)
+{
+    if (agent->turn.policy.node_migrates && stop_gate_is_for_request(agent, request) &&
+        !stop_heeds(stop_gate_classify_request(agent, request), STOP_NO_BACKUP))
+        json_array_append_new(list, json_string("this interrupts a migration, which can leave the "
+                                                "data damaged, and there is no backup"));
+}
+
+/* Says what becomes of a patch that waits for its turn. A restart without a turn leaves it so. */
+static void warn_of_waiting_patch(const struct agent *agent, const struct agent_request *request,
+                                  json_t *list)
+{
+    const char *waiting = requests_get_waiting_patch(&agent->owner.requests);
+    if (request->question != ASK_REBOOT || !*waiting || strcmp(waiting, request->target) == 0 ||
+        restart_takes_request(agent, request))
+        return;
+    json_array_append_new(
+        list,
+        agent_request_only_restarts(request)
+            ? json_sprintf("the restart joins the request for %s, and installs that", waiting)
+            : json_sprintf("the request for %s, which waits for its turn, is dropped", waiting));
+}
+
 json_t *warnings_list_for_request(const struct agent *agent, const struct agent_request *request)
 {
     json_t *list = json_array();
@@ -97,6 +124,8 @@ json_t *warnings_list_for_request(const struct agent *agent, const struct agent_
     if (doubt)
         json_array_append_new(list, doubt);
     warn_of_close_height(agent, request, list);
+    warn_of_migration(agent, request, list);
+    warn_of_waiting_patch(agent, request, list);
     if (request->question == ASK_REBOOT && *request->target && !request->restore &&
         !request->takes_way_back) {
         warn_of_pending_upgrade(agent, request->target, list);

@@ -23,6 +23,7 @@
 #include "node/backup/outside.h"
 #include "node/backup/config_copy.h"
 #include "node/home/places.h"
+#include "node/backup/kept_wal.h"
 #include "node/backup/restore.h"
 #include "node/backup/swap.h"
 #include "node/backup/version_copy.h"
@@ -192,6 +193,8 @@ static bool put_back(struct backup_run *run, struct fault *fault)
         request.name = NULL; /* as after a kill between the restore and its record */
     }
     request.may_discard = !is_unchanged;
+    if (request.name && run->config.keeps_wal)
+        kept_wal_save(backup, run->config.node.height);
     bool good = restore_run(backup, &request, &result, fault);
     if (!good && request.name && is_unchanged) {
         snprintf(run->text, sizeof run->text, "the data are unchanged since %s, and stay",

@@ -43,6 +43,7 @@ struct backup_run_config {
     dev_t disk;                      /* for BACKUP_WEIGH */
     struct room_advice *room;        /* its result, which is set just before done() */
     bool precedes_patch;             /* as in struct backup */
+    bool keeps_wal;                  /* a restore first calls kept_wal_save() with node.height */
     bool is_only_if_changed; /* the data are restored only if they have changed since the backup */
 };
 

@@ -19,6 +19,7 @@
 #include "node/backup/config_copy.h"
 #include "node/backup/copy.h"
 #include "node/home/places.h"
+#include "node/backup/kept_wal.h"
 #include "node/backup/restore_earlier.h"
 #include "node/backup/restore_plan.h"
 #include "node/backup/tree.h"
@@ -397,6 +398,8 @@ bool restore_run(const struct backup *backup, const struct restore_request *requ
     bool good = restore_with_plan(plan, fault);
     swap_cancel(&plan->swap);
     free(plan);
+    if (good && !request->is_rollback) /* the validators might be resetting their signing states */
+        kept_wal_forget(backup);
     return good;
 }
 

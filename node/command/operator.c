@@ -97,7 +97,7 @@ static const struct command_option options[] = {
      "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
      offsetof(struct wishes, no_budget), .only = REBOOT},
     {"now", NULL,
-     "restart the present version at once, without a turn and whatever its group says, even during a migration; the validator misses blocks. "
+     "restart the present version at once, without a turn and whatever its group says, even during a migration if there is a backup; the validator misses blocks. "
      "With --to: patch it without a turn, unless `pause --force` would be refused",
      offsetof(struct wishes, now), .only = REBOOT},
     {"restore", NULL,

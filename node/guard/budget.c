@@ -129,7 +129,6 @@ void guard_begin_budget(struct agent *agent)
             : agent_now();
     record->rests_since.ms = 0;
     record->has_signed_last = record->is_unrestored = false;
-    record->has_opened_late = agent->guard.trial.evidence.has_opened_late = false;
 }
 
 void guard_reinstate_budget(struct agent *agent)
@@ -343,5 +342,5 @@ bool guard_do_blocks_exceed_budget(const struct agent *agent)
     const struct verdict_sight sight = {.chain = VERDICT_CHAIN_MOVES,
                                         .is_in_set = agent_is_ready(agent) && agent_in_set(agent)};
     return guard_is_on_trial(agent) &&
-           verdict_is_over_budget(&trial->record.account, &trial->evidence, &sight);
+           verdict_judge_budget(&trial->record.account, &trial->evidence, &sight) != VERDICT_OPEN;
 }

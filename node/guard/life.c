@@ -34,6 +34,12 @@ static bool does_version_work(const struct agent *agent)
                                     : agent->guard.trial.record.has_signed_last;
 }
 
+static uint64_t fingerprint_image(const struct agent *agent)
+{
+    const char *image = runtime_version(agent->runtime);
+    return *image ? text_hash(image) : 0;
+}
+
 struct life_sight guard_gather_life_sight(const struct agent *agent)
 {
     const struct guard_trial *trial = &agent->guard.trial;
@@ -44,6 +50,8 @@ struct life_sight guard_gather_life_sight(const struct agent *agent)
     sight.backup = runtime_get_backup_name(agent->runtime);
     sight.is_previous_installed = runtime_is_installed(agent->runtime, sight.previous);
     sight.is_version_installed = runtime_is_installed(agent->runtime, version);
+    if (runtime_traits(agent->runtime)->takes_image && !sight.is_previous_installed)
+        sight.content = fingerprint_image(agent); /* that shows even before the container runs */
     sight.is_reboot = turn->errand == ERRAND_REBOOT;
     sight.has_turn_failed = turn->failed;
     sight.is_turn_offline = turn->state == COORD_OFFLINE;
@@ -81,7 +89,7 @@ static uint64_t fingerprint_started_version(const struct agent *agent)
     struct cosmovisor tree;
     char path[COSMOVISOR_PATH_MAX];
     if (driver->takes_image)
-        return *version ? text_hash(version) : 0;
+        return fingerprint_image(agent);
     if (!driver->keeps_tree) {
         snprintf(path, sizeof path, "/proc/%d/exe",
                  home ? node_progress_find_lock_holder(home) : 0);

@@ -69,6 +69,13 @@ bool guard_is_node_migrating(const struct agent *agent)
     return guard_is_node_loading(agent) && is_version_new(agent);
 }
 
+/* An attempt after KIRA's halt keeps the data of that halt. */
+bool guard_migrates_without_backup(const struct agent *agent)
+{
+    return guard_is_node_migrating(agent) && !runtime_has_backup(agent->runtime) &&
+           !agent->instance.suspended;
+}
+
 bool guard_might_migrate_unseen(const struct agent *agent)
 {
     const bool fails = agent->node.fails || vitals_is_crashing(&agent->vitals);

@@ -71,8 +71,7 @@ bool guard_can_roll_back(const struct agent *agent)
 static void reset_evidence(struct agent *agent)
 {
     struct guard_trial *trial = &agent->guard.trial;
-    trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last,
-                                                .has_opened_late = trial->record.has_opened_late};
+    trial->evidence = (struct verdict_evidence){.has_signed_last = trial->record.has_signed_last};
     trial->works = (struct node_progress){.sampled_ms = 0};
     trial->verdict = VERDICT_OPEN;
 }
@@ -97,6 +96,7 @@ void guard_adopt_trial(struct agent *agent, const struct coord_memory *memory)
 
 void guard_end_step(struct agent *agent, enum coord_step_kind step, bool ok)
 {
+    agent->guard.has_no_kept_wal = false; /* the step can have been a rollback */
     /* A turn asks for its start again and again while a node is silent. */
     if (step != STEP_START || agent->owner.life.stage == LIFE_FINAL)
         reset_evidence(agent);
@@ -289,7 +289,6 @@ static struct verdict_sight gather_verdict_facts(struct agent *agent, const stru
         .unseen = guard_awaits_sources(agent) ? 0 : guard_count_unseen_misses(agent),
         .is_signing_state_rising = vitals_is_signing_state_rising(&agent->vitals),
         .is_signing_state_gaining = vitals_is_signing_state_gaining(&agent->vitals),
-        .has_signed = guard_has_signed_since_start(agent),
         .answers = answers,
         .is_in_sync = answers && !node->catching_up && node->lag <= LAG_MAX && !is_behind,
         .height = vitals_get_height(&agent->vitals),
@@ -359,16 +358,13 @@ static bool can_step_be_undone(const struct agent *agent)
                                                   : guard_can_roll_back(agent);
 }
 
-/* Returns whether the step in progress has cost more missed blocks than the change may, and must be
- * cut short. That applies only to a version that can be rolled back, and not to a data migration
- * without a backup. */
-static bool is_step_overdue(struct agent *agent, const struct verdict_sight *sight)
+/* Returns the budget's verdict on the step in progress, if a rollback could take its place. */
+static enum verdict judge_step(const struct agent *agent, const struct verdict_sight *sight)
 {
-    struct guard_trial *trial = &agent->guard.trial;
-    bool migrates = agent->core.memory.step == STEP_START && !sight->has_backup &&
-                    (sight->works || trial->evidence.has_opened_late);
-    return can_step_be_undone(agent) && !migrates && !start_is_delayed(agent->guard.answer) &&
-           verdict_is_over_budget(&trial->record.account, &trial->evidence, sight);
+    const struct guard_trial *trial = &agent->guard.trial;
+    if (!can_step_be_undone(agent) || start_is_delayed(agent->guard.answer))
+        return VERDICT_OPEN;
+    return verdict_judge_budget(&trial->record.account, &trial->evidence, sight);
 }
 
 /* Returns whether the patch's installation or start waits for room on the agent's disk, and a
@@ -388,15 +384,6 @@ static bool does_node_need_step(const struct agent *agent, const struct verdict_
     return !sight->answers && !sight->works && agent->vitals.process.state != VITALS_PROCESS_UP;
 }
 
-/* Returns whether the version on trial might be converting data that no backup could bring back:
- * it is busy, and has not opened its RPC yet. */
-static bool may_migrate_without_backup(const struct agent *agent, const struct verdict_sight *sight)
-{
-    return sight->works && !sight->answers && !sight->has_backup && has_other_version(agent) &&
-           agent->vitals.process.state != VITALS_PROCESS_DOWN &&
-           !vitals_is_crashing(&agent->vitals) && place_home(agent->settings);
-}
-
 static enum verdict judge_version(struct agent *agent, const struct verdict_sight *sight)
 {
     struct guard_trial *trial = &agent->guard.trial;
@@ -405,10 +392,7 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
     if (trial->is_proven)
         return VERDICT_PASSED;
-    enum verdict verdict = verdict_judge(&account, &trial->evidence, sight);
-    trial->is_unsaved |= trial->record.has_opened_late != trial->evidence.has_opened_late;
-    trial->record.has_opened_late = trial->evidence.has_opened_late;
-    return verdict;
+    return verdict_judge(&account, &trial->evidence, sight);
 }
 
 /* Returns a sentence if the new version is of no use however well it follows the chain, or NULL. */
@@ -443,7 +427,6 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
     }
     const struct verdict_sight sight = gather_verdict_facts(agent, node);
     agent->node.facts.is_migrating = sight.works && !sight.answers;
-    trial->may_migrate_without_backup = may_migrate_without_backup(agent, &sight);
     bool waits_for_room = does_step_wait_for_room(agent);
     if (waits_for_room && does_node_need_step(agent, &sight)) {
         node->stalled = node->overdue = true;
@@ -451,7 +434,8 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
         return;
     }
     if (agent->node.step != STEP_NONE) {
-        node->overdue = is_step_overdue(agent, &sight);
+        trial->verdict = judge_step(agent, &sight);
+        node->overdue = trial->verdict == VERDICT_OVER_BUDGET;
         if (node->overdue)
             record_failure_reason(agent, VERDICT_OVER_BUDGET);
         return;

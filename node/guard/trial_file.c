@@ -126,7 +126,6 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
                     .steady_share = (uint32_t)in_number(kept, "steady_share")},
         .jailed_until = {in_number(kept, "jailed_until_ms")},
         .has_signed_last = in_bool(kept, "signed_last"),
-        .has_opened_late = in_bool(kept, "opened_late"),
         .counted = height_at((uint64_t)in_number(kept, "counted")),
         .counted_at = {in_number(kept, "counted_ms")},
         .block_ms = in_number(kept, "block_ms"),
@@ -160,7 +159,7 @@ static json_t *build_trial_json(const struct agent *agent)
     return json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, "
         "s:o, s:I, s:b,"
-        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:I, s:b}",
+        " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:I}",
         "version", 1, "stage", stages[life->stage], "target", json_text(life->version), "budget",
         account->budget == VERDICT_NO_BUDGET ? NULL : json_number(account->budget), "missed",
         json_number(account->missed), "share_before", (int)account->share_before, "signed_last",
@@ -178,7 +177,7 @@ static json_t *build_trial_json(const struct agent *agent)
         "failure_past", record->is_failure_past, "upgrade", build_upgrade_json(life), "seen",
         build_seen_json(&life->seen), "replaced_content", json_fingerprint(life->replaced_content),
         "genesis_chain", json_fingerprint(record->genesis_chain), "block_ms",
-        (json_int_t)record->block_ms, "opened_late", record->has_opened_late);
+        (json_int_t)record->block_ms);
 }
 
 enum life_stage stored_read_life_stage(const char *dir)
@@ -202,7 +201,6 @@ void guard_load_trial(struct agent *agent)
     parse_trial_record(kept, &trial->record);
     agent->guard.trial.patched_at = (uint64_t)in_number(kept, "patched_at");
     trial->evidence.has_signed_last = trial->record.has_signed_last;
-    trial->evidence.has_opened_late = trial->record.has_opened_late;
     json_decref(kept);
 }
 

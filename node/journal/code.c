@@ -255,6 +255,8 @@ void code_later(struct code *code, struct coord_policy *p, struct coord *c)
     there = !code->reading || code->at < code->size;
     p->can_halt_chain = there && code_flag(code, p->can_halt_chain);
     p->doubts_signature = there && code_flag(code, p->doubts_signature);
+    there = !code->reading || code->at < code->size;
+    p->node_migrates = there && code_flag(code, p->node_migrates);
 }
 
 static void code_self(struct code *code, struct coord_self *s)

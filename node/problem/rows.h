@@ -91,6 +91,7 @@ ROW(TURN_OVERDUE, "turn-overdue", AWAY, "its turn is taking longer than planned"
 ROW(MAINTENANCE_OVERDUE, "maintenance-overdue", AWAY, "it has been paused by hand for longer than planned")
 ROW(MAINTENANCE_IN_SET, "maintenance-in-set", AWAY, "this validator misses blocks, since it is in the set during its maintenance")
 ROW(MIGRATION_SLOW, "migration-slow", AWAY, "its new version is still migrating the data")
+ROW(BUDGET_USED_UP, "budget-used-up", AWAY, "its new version misses too many blocks, and there is no backup", SEE("A patch is bad"))
 ROW(JAILED, "jailed", PENALTY("jailed"), "the chain has jailed this validator", SEE("Other cases"))
 ROW(TOMBSTONED, "tombstoned", PENALTY("tombstoned"), "this validator has signed one height twice, and the chain never takes it back")
 ROW(INACTIVE, "inactive", PENALTY("inactive"), "the chain has made this validator inactive")

@@ -568,6 +568,8 @@ static void restore_then_continue(struct rollback *rollback)
     config.version = rollback->returns && rollback->runtime->driver->keeps_tree && *job->previous
                          ? job->previous
                          : NULL;
+    config.keeps_wal = rollback->config->facts->keeps_wal;
+    config.node.height = rollback->config->facts->shown;
     config.is_only_if_changed =
         !job->upgrade && *job->previous && !runtime_leads_back(rollback->runtime);
     if (!backup_run(&rollback->run, &config, BACKUP_RESTORE, rollback->name, &fault))

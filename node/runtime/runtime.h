@@ -93,6 +93,7 @@ struct runtime_facts {
     char plan[RUNTIME_TARGET_MAX]; /* that upgrade, or the one to undo; "" for a restart */
     bool is_restart;   /* the step only restarts the node: it has no target, and forgets nothing */
     bool is_migrating; /* the version on trial is busy, and has not opened its RPC yet */
+    bool keeps_wal;    /* a rollback keeps the WAL aside, since a halt might need its votes */
     bool is_in_sync;   /* the node follows the chain now */
     int64_t followed_ms; /* when it last took a block while in sync, by zclock_mono(); 0: never */
     bool has_logged_failure; /* since its latest block */

@@ -199,10 +199,10 @@ struct trial_record {
     struct verdict_account account;
     /* as the chain had it when the budget was fixed; each jail changes it */
     struct instant jailed_until;
-    bool has_signed_last, has_opened_late; /* as in the evidence */
-    struct height counted;                 /* the latest block in the account */
-    struct instant counted_at;             /* blocks are estimated from here on */
-    int64_t block_ms;                      /* the chain's pace then, by its blocks; 0: not known */
+    bool has_signed_last;       /* as in the evidence */
+    struct height counted;      /* the latest block in the account */
+    struct instant counted_at;  /* blocks are estimated from here on */
+    int64_t block_ms;           /* the chain's pace then, by its blocks; 0: not known */
     struct instant counts_from; /* earlier blocks are not counted; INSTANT_NEVER: it is jailed */
     struct instant rests_since; /* a maintenance has begun; 0: there is none */
     enum backup_health health;  /* of the node before the change */
@@ -230,8 +230,7 @@ struct guard_trial {
     uint64_t unseen;
     bool has_voted_nil; /* in the latest block that lacks its signature */
     struct node_progress works;
-    bool was_paused;                 /* a maintenance has interrupted it since this agent's start */
-    bool may_migrate_without_backup; /* then only the operator can decide to return */
+    bool was_paused; /* a maintenance has interrupted it since this agent's start */
     /* The last block of the halt in which the version was installed; 0: there was none.
      * owner.json keeps it. */
     uint64_t patched_at;
@@ -283,6 +282,7 @@ struct guard_state {
     struct guard_trial trial;
     struct stopped_watch *stopped; /* guard/stopped.h */
     bool lacks_records;            /* one could not be read, and nothing could be written since */
+    bool has_no_kept_wal;          /* the disk had none, and no step has ended since */
     enum start_answer answer;      /* to the latest question whether the node can start */
 };
 

@@ -190,6 +190,14 @@ bool status_is_version_young(const struct agent *agent)
            vitals_measure_chance_ms(vitals) < FIRST_SIGNATURE_MS;
 }
 
+static const char *describe_undo(const struct agent *agent)
+{
+    return guard_is_on_trial(agent) && !runtime_has_backup(agent->runtime)
+               ? "there is no backup, so the previous version would start on the present data; "
+                 "unless the new one has converted them, restore the previous version"
+               : "restore the previous version";
+}
+
 struct advice advise_undo(const struct agent *agent)
 {
     /* A node that was only restarted has nothing to return to, but a step that hangs can be
@@ -198,27 +206,33 @@ struct advice advise_undo(const struct agent *agent)
     bool installs =
         m->state == COORD_OFFLINE && m->errand == ERRAND_REBOOT && !agent->node.facts.at_height;
     bool is_queued = coord_between_turns(m->state) && m->errand != ERRAND_NONE;
-    const char *sentence = vitals_judge_chain(&agent->vitals) == VERDICT_CHAIN_HALTED &&
-                                   agent->runtime && runtime_has_backup(agent->runtime)
-                               ? "restore the previous version with its WAL, after which the "
-                                 "validator cannot sign the rounds of this halt again"
-                               : "restore the previous version";
     if (m->step == STEP_RESTORE || agent->owner.life.wants_return ||
         vitals_is_signer_away(&agent->vitals) || !(installs || guard_can_roll_back(agent)))
         return ADVICE_NONE;
-    if (guard_is_on_trial(agent) && agent->guard.trial.may_migrate_without_backup)
-        return advice_mention(SHELL_LINE("stagger", "cancel"),
-                              "it is busy and may be converting its data, of which there is no "
-                              "backup; if it converts none, restore the previous version");
-    if (guard_is_on_trial(agent) && agent->guard.trial.record.has_opened_late && agent->runtime &&
-        !runtime_has_backup(agent->runtime))
-        sentence =
-            "there is no backup, so only if nothing has converted the data since the previous "
-            "version, restore that";
-    const struct advice cancel = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
-    return advice_exists(&cancel) && !is_queued
-               ? cancel
-               : advise_if_safe(agent, SHELL_LINE("stagger", "cancel", "--restore"), sentence);
+    const char *sentence = describe_undo(agent);
+    struct advice undo = advise_if_safe(agent, SHELL_LINE("stagger", "cancel"), sentence);
+    if (!advice_exists(&undo) || is_queued)
+        undo = advise_if_safe(agent, SHELL_LINE("stagger", "cancel", "--restore"), sentence);
+    return advice_withhold_if(guard_migrates_without_backup(agent), undo);
+}
+
+/* While a request waits in a turn, `rollback` is refused, and `cancel` ends only that request. An
+ * installation in progress is ended by `cancel` alone. */
+void advise_on_used_budget(const struct agent *agent, struct problem *problem)
+{
+    const struct coord_memory *m = &agent->core.memory;
+    const struct shell_line cancel = SHELL_LINE("stagger", "cancel");
+    struct shell_line undo = SHELL_LINE("stagger", "rollback");
+    const bool is_in_turn = m->state > COORD_OFFLINE && !coord_between_turns(m->state);
+    const bool is_queued = is_in_turn && (m->errand != ERRAND_NONE || m->later_ms > 0);
+    const bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
+    if (is_queued)
+        problem_advise(problem,
+                       advice_mention(cancel, "to undo it, first end the request that waits"));
+    else if (!advice_is_safe(agent, &undo))
+        undo = cancel;
+    problem_advise(problem, advice_withhold_if(is_queued || might_migrate,
+                                               advice_offer(undo, "%s", describe_undo(agent))));
 }
 
 struct advice advise_undo_or_restart(const struct agent *agent)

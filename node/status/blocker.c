@@ -421,6 +421,10 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
         return reason_format("agent", false, "%s", status->sentence);
     if (agent->core.store_broken)
         return explain_core_refusal(agent, REASON_STORE);
+    if (agent->core.memory.errand == ERRAND_MAINTENANCE && agent->turn.policy.node_migrates)
+        return reason_format("migrating", true,
+                             "the maintenance waits, since the node migrates its data, and no "
+                             "backup could bring them back");
     if (status_explain_node_down(agent, true, &down))
         return make_reason_from_problem("node", true, down);
     if (state == COORD_SYNCING || state == COORD_UNPAUSING)

@@ -261,13 +261,16 @@ static void check_maintenance_without_pause(const struct agent *agent, struct co
     }
 }
 
-/* Reports that the new version is still migrating the data while the validator comes closer to
- * jail. */
-static void report_slow_migration(const struct agent *agent, struct concerns *all)
+/* Reports that a version without a backup has used up its budget (coord/budget.h). The stage makes
+ * that a page of its own if the turn was overdue before. */
+static void report_used_budget(const struct agent *agent, struct concerns *all)
 {
     struct problem problem = problem_make_because(
-        PROBLEM_MIGRATION_SLOW, "the validator has missed half of the blocks that the chain "
-                                "forgives; there is no backup to return to, so it is left alone");
+        guard_is_node_migrating(agent) ? PROBLEM_MIGRATION_SLOW : PROBLEM_BUDGET_USED_UP,
+        "the validator has missed half of the blocks that the chain forgives; without a backup, "
+        "the version is left alone");
+    problem.stage = 1;
+    advise_on_used_budget(agent, &problem);
     problem_advise(&problem, remedy_advise_log(agent->settings));
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
@@ -289,11 +292,8 @@ static void check_turn_progress(const struct agent *agent, struct concerns *all)
 {
     bool turn = is_paused_for_turn(agent);
     struct instant since;
-    const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
-    bool migrates =
-        !evidence->has_opened && (!evidence->has_opened_late || guard_is_node_migrating(agent));
-    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER && migrates) {
-        report_slow_migration(agent, all);
+    if (guard_is_on_trial(agent) && agent->guard.trial.verdict == VERDICT_IN_DANGER) {
+        report_used_budget(agent, all);
         return;
     }
     check_maintenance_without_pause(agent, all);

@@ -160,6 +160,8 @@ struct advice advise_before_restart(const struct agent *agent);
 struct advice_text advise_stop_by_hand(const struct agent *agent);
 /* Advises how to roll back the change that is in progress or on trial. */
 struct advice advise_undo(const struct agent *agent);
+/* Adds the steps that undo a version without a backup, whose budget is used up. */
+void advise_on_used_budget(const struct agent *agent, struct problem *problem);
 /* Advises a rollback if there is a change to undo, and otherwise a restart. */
 struct advice advise_undo_or_restart(const struct agent *agent);
 /* Advises on a validator that signs nothing: wait, undo the change, or restart. */

@@ -187,6 +187,6 @@ class Patch(unittest.TestCase):
             json.loads(world.run(0, f"stagger {patch} --json").stdout)["why"], dry["why"]
         )
         self.assertIn(
-            "the request for v2, which waits for its turn, is dropped",
+            "the restart joins the request for v2",
             world.run(0, "stagger reboot --expected 20s --dry-run").stdout,
         )

@@ -2,6 +2,7 @@
 
 import random
 
+from .backup_stories import BACKUP_SEEDS, draw_backup_story
 from .boot_stories import BOOT_SEEDS, draw_boot_story
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
@@ -91,6 +92,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_slow_network_story(seed)
     if seed in STOP_SEEDS:
         return draw_stop_story(seed)
+    if seed in BACKUP_SEEDS:
+        return draw_backup_story(seed)
     if seed in BOOT_SEEDS:
         return draw_boot_story(seed)
     if seed in SPARE_STORIES:

@@ -352,6 +352,33 @@ static void in_an_older_journal_that_signature_drops_the_patch(void **state)
     assert_int_equal(w->reinits, 0);
 }
 
+/* Returns a member whose node signs nothing and migrates without a backup, in a turn or between turns. */
+static struct member_world *begin_migration(bool is_in_turn)
+{
+    struct member_world *w = begin_open_chain();
+    w->silent[US] = true;
+    world_blocks(w, 8);
+    if (is_in_turn)
+        world_command(w, COMMAND_REBOOT, WORLD_WORK_MS);
+    w->silent[US] = w->setup.policy.node_migrates = true;
+    w->node.catching_up = true;
+    world_blocks(w, 8);
+    return w;
+}
+
+static void only_a_forced_maintenance_interrupts_a_migration(void **state)
+{
+    (void)state;
+    for (int is_in_turn = 0; is_in_turn < 2; is_in_turn++) {
+        struct member_world *w = begin_migration(is_in_turn);
+        world_command(w, COMMAND_PAUSE, WORLD_WORK_MS);
+        world_blocks(w, 8);
+        assert_int_not_equal(world_state(w), COORD_OFFLINE);
+        world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
+        assert_int_equal(world_state(w), COORD_OFFLINE);
+    }
+}
+
 /* A node that does not sign is restarted without a permit. */
 static void nobody_misses_who_signs_nothing(void **state)
 {
@@ -564,6 +591,7 @@ int main(void)
         TEST(a_node_that_signs_after_an_interrupted_stop_needs_another_permit),
         TEST(an_urgent_patch_is_resumed_unless_the_chain_needs_the_node),
         TEST(in_an_older_journal_that_signature_drops_the_patch),
+        TEST(only_a_forced_maintenance_interrupts_a_migration),
         TEST(nobody_misses_who_signs_nothing),
         TEST(who_was_cut_off_is_missed),
         TEST(who_is_jailed_is_told),

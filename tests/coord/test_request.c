@@ -143,6 +143,18 @@ static void a_waiting_version_is_replaced_by_any_other_target(void **state)
     assert_stage(second, REQUEST_REPLACED);
 }
 
+static void a_restart_joins_a_waiting_version(void **state)
+{
+    (void)state;
+    uint64_t patch = type_reboot("v2");
+    uint64_t restart = add_request(REQUEST_OF_OPERATOR, REQUEST_RESTART, "", true);
+    assert_string_equal(requests_get_waiting_patch(&requests), "v2");
+    play_turn();
+    assert_stage(patch, REQUEST_CARRIED_OUT);
+    assert_stage(restart, REQUEST_CARRIED_OUT);
+    assert_string_equal(requests_get_waiting_patch(&requests), "");
+}
+
 static void a_version_on_trial_outlasts_a_restart_but_no_other_version(void **state)
 {
     (void)state;
@@ -297,6 +309,7 @@ int main(void)
         STORY(a_turn_that_is_given_up_has_failed_and_one_that_is_cancelled_has_not),
         STORY(cancel_undoes_a_version_but_no_restart),
         STORY(a_waiting_version_is_replaced_by_any_other_target),
+        STORY(a_restart_joins_a_waiting_version),
         STORY(a_version_on_trial_outlasts_a_restart_but_no_other_version),
         STORY(a_request_waits_through_a_maintenance),
         STORY(an_owner_cannot_cancel_the_turn_of_another),

@@ -28,6 +28,7 @@ static const char *const stops[STOP_CAUSE_COUNT] = {
 
 static const char *const obstacles[STOP_OBSTACLE_COUNT] = {[STOP_KEY_IN_DOUBT] = "key",
                                                            [STOP_MIGRATES] = "migration",
+                                                           [STOP_NO_BACKUP] = "no backup",
                                                            [STOP_IN_HALT] = "halt",
                                                            [STOP_IN_FAILED_HALT] = "failed upgrade",
                                                            [STOP_ALWAYS_NEEDED] = "power",

@@ -212,7 +212,7 @@ struct trial_world {
     /* since it last was out of sync, or failed to sign for a whole phase */
     uint32_t lately_signed, lately_blocks;
     uint32_t outages; /* since it first was in sync; one can be the fault of its host */
-    bool has_opened, has_opened_late, was_in_sync, was_bad;
+    bool has_opened, was_in_sync, was_bad;
     /* What the agent knows. */
     struct verdict_account account;
     struct verdict_evidence evidence;
@@ -257,8 +257,6 @@ static struct verdict_sight observe_second(struct trial_world *world, enum behav
                       (answers && !world->has_opened);
     world->height += rises;
     world->stalled_s = progresses ? 0 : world->stalled_s + 1;
-    uint64_t lost = world->others_sign ? world->unseen : world->missed; /* for all that is known */
-    world->has_opened_late |= answers && !world->has_opened && lost >= world->account.budget;
     world->has_opened |= answers;
     world->outages += world->was_in_sync && !is_in_sync(behaviour);
     world->was_in_sync = is_in_sync(behaviour);
@@ -292,9 +290,8 @@ static void check_verdict(const struct trial_world *world, enum behaviour behavi
     bool fails = verdict_has_failed(verdict), is_spared = verdict == VERDICT_IN_DANGER;
     require_invariant(fails || is_spared || !misses || world->missed < budget, "never-jailed",
                       "the budget is used up, and the version stays");
-    require_invariant(!is_spared ||
-                          (!world->has_backup && (!world->has_opened || world->has_opened_late)),
-                      "never-jailed", "a version is spared that could be undone");
+    require_invariant(!is_spared || !world->has_backup, "never-jailed",
+                      "a version is spared that could be undone");
     require_invariant(fails || world->stalled_s <= LIMIT_S + 1, "never-jailed",
                       "a version stays without progress");
     require_invariant(fails || behaviour != HAS_WRONG_HASH, "never-jailed",
@@ -303,10 +300,8 @@ static void check_verdict(const struct trial_world *world, enum behaviour behavi
                       "good-stays", "a version that works is given up");
     require_invariant(!fails || world->was_bad || behaviour != HALTS, "good-stays",
                       "a version is given up because the chain has halted");
-    require_invariant(!fails || world->was_bad || behaviour != MIGRATES || world->has_backup,
-                      "nothing-lost", "a migration without a backup is cut short");
-    require_invariant(!fails || world->was_bad || !world->has_opened_late || world->has_backup,
-                      "nothing-lost", "a long migration without a backup is undone at its end");
+    require_invariant(!fails || world->was_bad || world->has_backup, "nothing-lost",
+                      "time undoes a version without a backup");
     require_invariant(verdict == VERDICT_PASSED || fails ||
                           world->signing_s <= 2 * PERIOD_S + SLACK_S,
                       "good-stays", "a version that works never passes");

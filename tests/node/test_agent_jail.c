@@ -233,21 +233,14 @@ static void only_its_own_misses_advise_against_a_version(void **state)
         strstr(problem_describe(find_concern(MESSAGE_SIGNING).problem).text, "stagger cancel"));
 }
 
-static bool is_migration_reported(void)
-{
-    return find_concern(MESSAGE_AWAY).problem.code == PROBLEM_MIGRATION_SLOW;
-}
-
-/* The trial's first sample after an exit always counts as work. */
-static void a_version_that_has_exited_after_a_late_answer_does_not_migrate(void **state)
+static void a_used_budget_without_a_backup_is_critical(void **state)
 {
     (void)state;
     begin_trial();
+    assert_int_not_equal(find_concern(MESSAGE_AWAY).problem.code, PROBLEM_BUDGET_USED_UP);
     desk_agent->guard.trial.verdict = VERDICT_IN_DANGER;
-    desk_agent->node.facts.is_migrating = true;
-    assert_true(is_migration_reported());
-    desk_agent->guard.trial.evidence.has_opened_late = true;
-    assert_false(is_migration_reported());
+    assert_int_equal(find_concern(MESSAGE_AWAY).problem.code, PROBLEM_BUDGET_USED_UP);
+    assert_int_equal(find_concern(MESSAGE_AWAY).level, MESSAGE_CRITICAL);
 }
 
 static void miss_blocks_and_sign(uint32_t missed, uint32_t signs)
@@ -447,7 +440,7 @@ int main(void)
         TEST(a_maintenance_close_to_jail_is_critical),
         TEST(a_validator_that_signs_close_to_jail_is_calm),
         TEST(only_its_own_misses_advise_against_a_version),
-        TEST(a_version_that_has_exited_after_a_late_answer_does_not_migrate),
+        TEST(a_used_budget_without_a_backup_is_critical),
         TEST(the_missed_blocks_of_turns_are_not_blamed),
         TEST(the_page_counts_misses_since_the_chain_was_asked),
         TEST(turns_that_come_close_to_jail_page_without_blame),

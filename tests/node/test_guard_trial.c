@@ -449,35 +449,19 @@ static void a_logged_failure_withholds_the_pass(void **state)
     assert_int_equal(judge_rhythm(all, 6000, true), VERDICT_OPEN);
 }
 
-/* Lets a version without a backup answer after that many missed blocks, and then exit. Returns
- * whether a new agent cuts its next start short, with the budget used up. */
-static bool is_next_start_cut_short(uint64_t missed)
-{
-    struct coord_node node = {.reachable = true};
-    begin_install();
-    guard_end_step(agent, STEP_REINIT, true);
-    record->account.missed = missed;
-    agent->node.step = STEP_NONE;
-    tell_answer(agent, 0, (struct vitals_answer){});
-    guard_judge_trial(agent, &node);
-
-    tell_silence(agent, VITALS_SILENCE_CLOSED);
-    record->account.missed = record->account.budget;
-    reload_record();
-    guard_note_exit(agent);
-    agent->node.step = agent->core.memory.step = STEP_START;
-    agent->guard.trial.works = (struct node_progress){.sampled_ms = zclock_mono()}; /* it idles */
-    node = (struct coord_node){};
-    guard_judge_trial(agent, &node);
-    return node.overdue;
-}
-
-static void a_long_migration_is_not_undone_after_an_exit(void **state)
+static void without_a_backup_the_budget_cuts_no_step_short(void **state)
 {
     (void)state;
-    assert_false(is_next_start_cut_short(1000));
-    guard_take_event(agent, &(struct life_sight){.installed = ""}, LIFE_OVERTAKEN);
-    assert_true(is_next_start_cut_short(0)); /* the next patch is judged by itself */
+    begin_install();
+    record->account.missed = record->account.budget;
+    for (enum coord_step_kind step = STEP_REINIT; step <= STEP_START; step++) {
+        struct coord_node node = {};
+        agent->node.step = agent->core.memory.step = step;
+        guard_judge_trial(agent, &node);
+        assert_false(node.overdue);
+        assert_int_equal(agent->guard.trial.verdict, VERDICT_IN_DANGER);
+        guard_end_step(agent, step, true);
+    }
 }
 
 static void a_version_that_was_given_up_does_not_lower_the_bar(void **state)
@@ -769,7 +753,7 @@ int main(void)
         TEST(an_outlived_error_explains_no_exit),
         TEST(the_signers_socket_is_removed_only_if_no_one_listens),
         TEST(a_logged_failure_withholds_the_pass),
-        TEST(a_long_migration_is_not_undone_after_an_exit),
+        TEST(without_a_backup_the_budget_cuts_no_step_short),
         TEST(the_limit_runs_from_a_logged_failure),
         TEST(a_version_that_was_given_up_does_not_lower_the_bar),
         TEST(an_outage_does_not_lower_the_bar),

@@ -116,19 +116,6 @@ static void only_a_lasting_change_sets_a_new_pace(void **state)
     }
 }
 
-/* Without a backup, only a migration is left to run beyond the budget. */
-static void a_node_that_has_signed_is_not_migrating(void **state)
-{
-    (void)state;
-    const struct verdict_account account = {.budget = 25};
-    struct verdict_sight sight = {
-        .now = {1000}, .limit_ms = EMPTY_MS, .unseen = 25, .is_in_set = true};
-    struct verdict_evidence evidence = {.height = 0};
-    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_IN_DANGER);
-    sight.has_signed = sight.is_signing_state_gaining = true;
-    assert_int_equal(verdict_judge(&account, &evidence, &sight), VERDICT_OVER_BUDGET);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -139,7 +126,6 @@ int main(void)
         cmocka_unit_test(a_version_passes_only_after_a_block),
         cmocka_unit_test(the_mean_has_slow_rounds_and_no_halts),
         cmocka_unit_test(only_a_lasting_change_sets_a_new_pace),
-        cmocka_unit_test(a_node_that_has_signed_is_not_migrating),
     };
     return cmocka_run_group_tests_name("pace", tests, NULL, NULL);
 }

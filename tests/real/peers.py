@@ -43,6 +43,8 @@ CHANGED = {"sekaid-next": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", 
                              f'\tapp.UpgradeKeeper.SetUpgradeHandler("{HANDLER}", func(sdk.Context, upgradetypes.Plan) {{ panic("the handler is broken") }})\n'),
            "sekaid-mended": ("sekaid", "github.com/KiraCore/sekai", "x/gov/keeper/data_registry.go", "\tvar dataRegistry ",
                              "\tvar dataRegistry = map[string]*types.DataRegistryEntry{}\n"),
+           "sekaid-diverges": ("sekaid", "github.com/KiraCore/sekai", "app/app.go", "func (app *SekaiApp) EndBlocker(",
+                               '\tif app.BankKeeper.GetBalance(ctx, make([]byte, 20), "ukex").IsPositive() { ctx.KVStore(app.keys["bank"]).Set([]byte{254}, []byte{1}) }\n'),
            "sekaid-patch": ("sekaid", "github.com/KiraCore/sekai", "types/constants.go", "SekaiVersion", 'SekaiVersion = "v0.4.13.1"\n')}
 # Programs of our own around the packages of a module: {name: (the module, the folder in it)}
 OWN = {"simd-faulty": ("simd-0.50", "faulty"), "signer": ("simd-0.50", "signer"), "simd-next": ("simd-0.50", "next")}

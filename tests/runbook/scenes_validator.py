@@ -671,8 +671,21 @@ def long_migration(world: World) -> Acts:
         program.read_text().replace("exec ", f'[ "$1" != start ] || {{ {work}; }}\nexec ', 1)
     )
     agent.command("reboot", "--to", "v0.4.14")
-    world.never = "stagger cancel"
+    world.never = "stagger rollback"
     return {"is left alone": ready.touch}
+
+
+@scene("budget-used-up", limit_s=150, chains=("cosmos",))
+def slow_patch_without_backup(world: World) -> None:
+    """There is no backup, and the new version has not opened its RPC when its budget ends."""
+    timing = ("--block-time", "400ms", "--timeout-propose", "400ms")
+    world.devnet("cosmos", 4, *timing, "--signed-blocks-window", "400")
+    agent = world.ready(0, world.in_its_hands(0, "v0.4.14", runtime__signs_on="yes"))
+    program = world.program_of(0, "v0.4.14")
+    program.write_text(
+        program.read_text().replace("exec ", '[ "$1" != start ] || exec sleep 3600\nexec ', 1)
+    )
+    agent.command("reboot", "--to", "v0.4.14")
 
 
 @scene("step-failed", says="the return to its previous version", limit_s=200)

@@ -51,6 +51,10 @@ def is_restart(command: Command) -> bool:
     return command.is_a("reboot") and "--cancel" not in command.line
 
 
+def is_plain_restart(command: Command) -> bool:
+    return is_restart(command) and "--to" not in command.line and not command.is_rollback
+
+
 # --- converges ---
 
 
@@ -85,6 +89,14 @@ def check_converges(history: History) -> Violations:
 # --- can-restart ---
 
 
+def may_migrate_without_backup(history: History, at: float) -> bool:
+    """Any node that has not opened its RPC can look so, if its version has not opened it before."""
+    run = history.find_run(at)
+    if history.makes_backups or not run:
+        return False
+    return not any(one.version == run.version and one.serves_at < at - 5 for one in history.runs)
+
+
 def is_restart_due(history: History, command: Command) -> bool:
     """`reboot --now` is always due. Without it the node has to be of no use: it has missed a minute
     of blocks, or the chain is halted. A node that has not opened its RPC might be migrating, and a
@@ -93,7 +105,8 @@ def is_restart_due(history: History, command: Command) -> bool:
     if "--now" in command.line:
         has_typo = any(typo.overlaps(command.at, command.at) for typo in history.typos)
         signs = any(block.signed for block in blocks[-3:])
-        return "--force" in command.line or not (has_typo and signs)
+        is_held = (has_typo and signs) or may_migrate_without_backup(history, command.at)
+        return "--force" in command.line or not is_held
     is_halted = history.count_events(0, command.at - 60, Event.CHAIN_HALTED) > history.count_events(
         0, command.at + RESTART_S, Event.CHAIN_CONTINUED
     )
@@ -173,7 +186,7 @@ def has_outcome(history: History, request: Command, until: float) -> bool:
         for command in history.find_commands(
             since, until, "cancel", "unpause", "reboot", "forget", "upgrade prepare"
         )
-        if command.line != request.line
+        if command.line != request.line and not (request.target and is_plain_restart(command))
     ]
     was_installed = any(
         run.version.name == request.target for run in history.runs if run.at <= since < run.ended_at

@@ -19,6 +19,9 @@ from .facts import (
 )
 
 RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
+# Only time shows these to be bad, and without a backup time undoes nothing.
+SLOW = ("starts slowly", "migrates", "migrates in memory", "hangs", "spins", "busy and stuck")
+LAGGING = ("lags", "lags in silence")
 
 
 def excuse_return(history: History, change: Change, until: float, *more: str) -> tuple[str, ...]:
@@ -85,12 +88,13 @@ def check_never_jailed(history: History) -> Violations:
             command.target == version.name
             for command in history.find_commands(0, jailed.at, "reboot")
         ):
+            by_time = ("no-backups",) if version.behaviour in SLOW + LAGGING else ()
             yield Violation(
                 jailed.at,
                 f"a version that {describe_behaviour(version.behaviour)} got the validator jailed",
                 f"{version.name}, {history.format_time(change.began_at)} to "
                 f"{history.format_time(jailed.at)}",
-                excuse_return(history, change, jailed.at, "budget-waived"),
+                excuse_return(history, change, jailed.at, "budget-waived", *by_time),
             )
 
 
@@ -155,7 +159,7 @@ def list_good_versions_given_up(
             "disk-full",
             "failed-by-accident",
             "long-migration-unseen",
-            "budget-used",
+            *(("budget-used",) if history.makes_backups else ()),
             "outage",
             "hook-fault",
             run=change.first,
