@@ -15,7 +15,7 @@
 
 bool rolling_hold_is_on(const struct agent *agent);
 
-/* Returns the warning, with the validators that have undone the version, and their errors. */
+/* Returns the warning, with the validators that have undone the version, and the causes. */
 struct problem rolling_hold_make_problem(const struct agent *agent);
 
 /* Returns the command that tries the version here all the same. It is empty if that would get no

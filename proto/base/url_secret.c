@@ -162,7 +162,7 @@ static void hide_in_query(char *at, const char *end)
         if (is_parameter_public(++at))
             continue;
         const size_t name = strcspn(at, "=&#" URL_ENDS);
-        if (at[name] == '=' && name < KEY_MIN + KEY_MIN / 2)
+        if (at[name] == '=' && name < KEY_MIN)
             at += name + 1;
         const size_t length = measure_value(at, "&#" URL_ENDS);
         if (length > 0)

@@ -193,7 +193,10 @@ class WithLastRelease(RollingNetwork):
         self.wait_for_failures(failing)
         self.confirm([held])
         self.assertEqual(self.wait_for_hold(held)["names"][0]["count"], 2)
-        self.assertNotIn(QUOTED, json.dumps(held.status()))
+        for line in ("status --json", "upgrade status --json"):
+            self.assertNotIn(QUOTED, held.command(*line.split())[1])
+        rows = json.loads(held.command("upgrade", "status", "--json")[1])["validators"]["rows"]
+        self.assertEqual(sum(row["failure"] is not None for row in rows), 2)
         for agent in self.older:
             self.assertEqual(agent.status()["gossip"]["heard"], self.count)
         self.schedule("--name", "fixed", self.publish(GOOD), *ROLLING, ahead_s=3000)

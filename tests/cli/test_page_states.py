@@ -227,13 +227,14 @@ class Page(unittest.TestCase):
     def test_the_table_of_validators_quotes_failures_and_folds(self) -> None:
         checklist = {"name": "v2", "kind": "rolling", "phase": "ahead", "rows": []}
         rows = [
-            make_validator_row("anna", "undone", call=True, failure=HOSTILE),
+            make_validator_row("carl", "undone", call=True, me=True, failure=HOSTILE),
+            make_validator_row("anna", "undone", call=True, failure="the node has crashed"),
             make_validator_row("bert", "not known", running=None, prepared=None),
             *(make_validator_row(f"well-{number}", "ready", well=True) for number in range(20)),
         ]
         table = {"rows": rows, "count": len(rows), "folded": 20}
         text = self.show(make_state() | {"checklist": checklist, "validators": table})
-        self.assertRegex(text, r"anna\s+yes\s+v1\s+v2\s+given\s+undone\s+It reports")
+        self.assertRegex(text, r"anna\s+yes\s+v1\s+v2\s+given\s+undone\s+It reports that the node")
         self.assertRegex(text, r"bert\s+yes\s+not known\s+not known\s+given\s+not known\s+20 val")
         self.assertEqual(self.read("#roster q"), [HOSTILE])
         self.assertNotIn("well-0", text)
