@@ -8,7 +8,6 @@
 #include "node/guard/last_words.h"
 #include "node/feed/turns.h"
 #include "node/group/group.h"
-#include "node/state/need.h"
 #include "node/state/permit.h"
 #include "node/status/follower.h"
 
@@ -251,7 +250,7 @@ json_t *agent_ok_to_stop(const struct agent *agent, const struct agent_request *
     const struct validator_status stand = status_compute(agent);
     json_t *reasons = json_array();
     const char *yes = judge_stop(agent, &stand, expected_ms, reasons);
-    if (yes && !agent_is_away(agent) && agent_is_need_unknown(agent))
+    if (yes && !agent_is_away(agent) && agent->core.node.is_need_unknown)
         agent_add_core(agent, reasons, REASON_NEED_UNKNOWN);
     agent_add_reason(reasons, group_explain_no_stop(agent));
     if (json_array_size(reasons) > 0)

@@ -48,7 +48,8 @@ static bool has_witness_brought_block(const struct agent *agent)
     const struct vitals *vitals = &agent->vitals;
     const int64_t within_ms = vitals_get_limit_ms(vitals, VITALS_LATE_LIMIT) +
                               rpc_choose_head_age_ms(vitals->facts.pace.usual_ms);
-    return rpc_endpoint_count(agent->rpc) > 1 && is_recent(agent->follow.block_seen_ms, within_ms);
+    const bool has_witness = agent->rpc && rpc_endpoint_count(agent->rpc) > 1;
+    return has_witness && is_recent(agent->follow.block_seen_ms, within_ms);
 }
 
 /* Returns whether the blocks that the agent has read show the chain as it is now. A node that answers
@@ -72,14 +73,20 @@ static bool are_blocks_present(const struct agent *agent)
 
 /* --- the node --- */
 
-/* A node whose blocks have signatures far above the file has its state elsewhere. */
+/* The vote for the block that a halt lacks is no rise. A node whose blocks have signatures far above
+ * the file has its state elsewhere. */
 static enum need_state judge_signing_state(const struct vitals *vitals)
 {
     const struct signing_pace *pace = &vitals->signing.pace;
     const int64_t still_ms = vitals_get_limit_ms(vitals, VITALS_STILL_LIMIT);
     if (!vitals->facts.is_signing_watched || pace->read_ms == 0)
         return NEED_STATE_UNSEEN;
-    if (pace->read_ms - pace->rose_ms < still_ms && pace->rose_ms > vitals->run.began_ms)
+    const bool has_risen =
+        pace->read_ms - pace->rose_ms < still_ms && pace->rose_ms > vitals->run.began_ms;
+    const bool awaits_block = does_node_answer_in_time(&vitals->run) &&
+                              vitals_is_node_stalled(vitals) &&
+                              pace->height <= vitals_get_height(vitals) + 1;
+    if (has_risen && !awaits_block)
         return NEED_STATE_RISES;
     return pace->height + LAST_VOTES >= vitals->signatures.evidence.height ? NEED_STATE_STANDS
                                                                            : NEED_STATE_UNSEEN;
@@ -95,11 +102,12 @@ static bool has_node_exited(const struct vitals *vitals)
 static bool is_node_closed(const struct agent *agent)
 {
     const struct vitals_run *run = &agent->vitals.run;
-    if (vitals_has_run_ended(&agent->vitals))
+    const bool is_port_closed = run->silence == VITALS_SILENCE_CLOSED;
+    if (vitals_has_run_ended(&agent->vitals) ||
+        (is_port_closed && !agent->vitals.process.sees_runs))
         return databases_recall_holder(place_home(agent->settings)) == 0;
     const bool is_unasked = run->heard_ms == 0 && is_recent(run->began_ms, HEARD_MS / 2);
-    return run->stage == VITALS_OPENING && run->began_ms != 0 &&
-           (run->silence == VITALS_SILENCE_CLOSED || is_unasked);
+    return run->stage == VITALS_OPENING && run->began_ms != 0 && (is_port_closed || is_unasked);
 }
 
 /* What an earlier run has logged says nothing of one that only answers late. */

@@ -4,7 +4,9 @@ a halt, and what agents do between two blocks. They need the virtual clock."""
 from __future__ import annotations
 
 import json
+import os
 import re
+import signal
 import subprocess
 import time
 from collections.abc import Callable
@@ -143,6 +145,15 @@ class Turn(Resting):
         self.assertRegex(said, r"(?s)chain\.others.*\nwhen +back in about [56]m")
         self.assertNotRegex(self.sent.read_text(), "critical|warning")
         self.assertIn("a block every 10m while idle", agent.command("status")[1])
+
+    def test_the_latest_block_is_present_only_while_the_node_answers(self) -> None:
+        agent = self.start_agent({"chain.others": "none"})
+        time.sleep(REST_S / 5)
+        pause = {"force": True, "reason": "disk", "dry_run": True}
+        self.assertTrue(agent.talk("pause", **pause)["ok"])
+        os.kill(self.net.pid(0), signal.SIGSTOP)
+        self.addCleanup(os.kill, self.net.pid(0), signal.SIGCONT)
+        self.assertEqual(agent.talk("pause", **pause)["code"], "need-unknown")
 
     def test_a_reset_of_the_signing_state_stops_no_node_that_can_vote(self) -> None:
         agent = self.start_agent()

@@ -186,8 +186,9 @@ def test_late_answers_after_a_stall_stop_no_node_without_a_signing_state(world, 
     time.sleep(STALL_S)
     assert "without a turn" not in agent.log(), agent.tail()
     assert_node_keeps_signing(world, pid)
-    with freeze(pid):
-        agent.says("without a turn")
+    assert agent.talk("pause", force=True, reason="disk")["code"] == "need-unknown"
+    assert agent.talk("reboot", now=True)["ok"]
+    world.until(lambda: world.net.pid(0) != pid, "the way out needs no evidence")
 
 
 def test_a_stop_that_waits_for_a_permit_can_be_cancelled():
@@ -235,7 +236,7 @@ def test_a_node_for_which_the_chain_has_waited_is_not_stopped_behind_late_answer
     assert_node_keeps_signing(world, pid)
 
 
-def test_a_stall_excuses_no_signing_state_that_keeps_falling_behind(world):
+def test_a_signing_state_that_falls_behind_holds_a_restart_until_it_stands_still(world):
     """The node answers nothing, and signs at less than half of the chain's pace."""
     agent, pid = start_agent(world), world.net.pid(0)
     state = world.net.home_of(0) / "data/priv_validator_state.json"
@@ -254,4 +255,5 @@ def test_a_stall_excuses_no_signing_state_that_keeps_falling_behind(world):
         assert "keeps voting" not in agent.command("status")[1]
         assert agent.command("reboot")[0] == 0
         sign_slowly(TIMEOUT_S + STEPS_S)
-        assert "without a turn" in agent.log(), agent.tail()
+        assert "without a turn" not in agent.log(), agent.tail()
+        agent.says("without a turn")

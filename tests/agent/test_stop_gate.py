@@ -135,14 +135,6 @@ def test_a_node_whose_state_stands_still_is_not_needed(world):
     agent.asked(lambda: agent.talk("reboot", now=True, to="v2")["ok"], "the patch is accepted")
 
 
-def test_the_latest_block_of_a_chain_that_rests_is_present():
-    with World("dcl") as world:
-        world.devnet("dcl", 5, "--empty-blocks", "10m")
-        agent = world.ready(0, world.in_its_hands(0, chain__others="none"))
-        agent.until(lambda status: status["node"]["course"] == "rests", "the chain rests")
-        assert try_forced_pause(agent)["ok"]
-
-
 @on("cosmos", 4)
 def test_a_node_that_answers_in_a_halt_is_checked_before_its_stop(world):
     agent, pid = start_agent(world, "v2"), world.net.pid(0)

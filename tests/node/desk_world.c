@@ -66,6 +66,10 @@ void agent_ask_self(struct agent *)
 {
 }
 
+void agent_tell_node(struct agent *)
+{
+}
+
 /* And tells of plans by itself. */
 void agent_ask_plan(struct agent *a)
 {

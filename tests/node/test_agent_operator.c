@@ -76,6 +76,8 @@ static void halted_or_just_read(void **state)
     desk_blocks(6);
     desk_agent->turn.asked_ms = now_ms;
     desk_agent->follow.block_seen_ms = desk_agent->follow.ready_ms = long_ago_ms;
+    assert_false(agent_derive_node_state(desk_agent).halted); /* its node might sign unseen */
+    tell_height(desk_agent, view_head(desk_world.view).n);
     assert_true(agent_derive_node_state(desk_agent).halted);
     desk_agent->follow.ready_ms = now_ms;
     assert_false(agent_derive_node_state(desk_agent).halted);

@@ -173,6 +173,10 @@ static void may_it_be_stopped(void **state)
     world_plan(&desk_world, 3600000, true);
     desk_changed();
     expect_stop(true, NULL);
+    desk_world.node.is_need_unknown = true;
+    world_tell_node(&desk_world);
+    desk_changed();
+    expect_stop(false, "need-unknown");
     desk_world.node.catching_up = true;
     world_tell_node(&desk_world);
     desk_changed();
