@@ -274,8 +274,8 @@ static json_t *find_unnoticed_start(const struct agent *agent, const struct agen
         return json_refusal(COMMAND_REFUSED, "boot-starts-node",
                             "a boot would start the node during the maintenance: %s",
                             advice_describe(status_advise_on_boot_bar(agent)).text);
-    if (lack && boot_bar_can_pause_wait(agent, request->stop) &&
-        precheck_would_stop_working_node(agent))
+    const bool might_work = precheck_would_stop_working_node(agent) || agent_is_need_unknown(agent);
+    if (lack && boot_bar_can_pause_wait(agent, request->stop) && might_work)
         return json_refusal(COMMAND_REFUSED, "spare-unnoticed", "%s", lack);
     return nullptr;
 }
