@@ -19,8 +19,12 @@ static const char *get_home(const struct settings *settings)
 /* Returns whether a configuration, which can be nullptr, says which node it is for. */
 static bool names_node(const struct settings *settings)
 {
-    return settings && (get_home(settings) || settings_given(settings, SETTING_CHAIN_NODE) ||
-                        runtime_driver(settings)->names_node);
+    if (!settings)
+        return false;
+    const struct runtime_driver *driver = runtime_driver(settings);
+    return get_home(settings) ||
+           settings_given(settings,
+                          driver->names_node ? driver->settings[0].setting : SETTING_CHAIN_NODE);
 }
 
 static bool has_url(const struct setup *setup)

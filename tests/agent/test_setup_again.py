@@ -17,8 +17,8 @@ def start_world():
 
 
 def start_agent(world, **settings):
-    """Starts the agent of node 0 with a file that `setup` has completed, and without a witness."""
-    own = world.in_its_hands(0, chain__others=None, account__key_file=None, **settings)
+    """Starts the agent of node 0 with a file that `setup` has completed, by default with no witness."""
+    own = world.in_its_hands(0, account__key_file=None, **{"chain__others": None, **settings})
     agent = world.agent(0, own)
     status, said = agent.command("setup", "--yes", "--user", "root")
     assert status == 0, said
@@ -78,3 +78,17 @@ def test_an_agent_without_a_home_knows_its_node_by_the_old_address(world):
     assert agent.command("setup", "--yes", "--node", world.net.urls[1])[0] == 1
     status, said = agent.command("setup", "--yes", "--node", world.net.urls[0])
     assert status == 0, said
+
+
+def test_the_recipe_for_a_different_disk(world):
+    agent, old = start_agent(world, chain__others=world.net.urls[1]), world.net.home_of(0)
+    new = old.with_name("big")
+    assert agent.command("pause", "--stop", "--force", "--reason", "disk", "--wait")[0] == 0
+    old.rename(new)
+    assert agent.command("setup", "--yes")[0] == 1
+    status, said = agent.command("setup", "--yes", "--node-home", str(new))
+    assert status == 0, said
+    agent.stop()
+    agent.start().runs()
+    status, said = agent.command("unpause", "--wait")
+    assert status == 0 and not old.exists(), said

@@ -1340,6 +1340,12 @@ class Kept(OneUnit):
         for name in ("ProtectSystem", "ProtectKernelModules", "ProtectKernelTunables"):
             self.assertEqual(settings.get(name, "no"), "no", name)
 
+    def test_a_file_that_names_no_node_gets_the_one_that_is_found(self):
+        self.put(CONF, "[runtime]\ndriver = systemd\n[limits]\nfloor = 7\n")
+        self.setup_host()
+        conf = self.conf()
+        self.assertEqual((conf["systemd.unit"], conf["limits.floor"]), ("node.service", "7"))
+
     def test_another_node(self):
         self.put(
             CONF,

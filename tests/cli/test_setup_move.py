@@ -171,7 +171,9 @@ class AgentRunsNode(Moving):
         self.make_home("/x", listens=URL.replace("http", "tcp"))
         for words in ((), NAMED):
             self.setup_host(*words, "--node", URL)
-            self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW))
+            self.assertEqual(
+                (self.list_agents(), self.conf()["process.home"]), (["agent.conf"], NEW)
+            )
 
     def test_the_only_node_that_is_found_does_not_replace_the_configured_one(self):
         self.hide_node()
@@ -194,7 +196,9 @@ class AgentRunsNode(Moving):
         self.run_node_in_copy()
         for words in ((), NAMED):
             self.assertFalse(self.setup_host(*words)["changed"])
-            self.assertEqual((self.list_agents(), self.conf()["process.home"]), (["agent.conf"], OLD))
+            self.assertEqual(
+                (self.list_agents(), self.conf()["process.home"]), (["agent.conf"], OLD)
+            )
 
     def test_a_copy_gets_its_own_agent(self):
         self.copy()

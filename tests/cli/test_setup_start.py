@@ -301,7 +301,9 @@ class JobsOfOldUnit(NodeHost):
     def test_each_place_of_a_job(self):
         self.put("opt/bin/prune", "systemctl stop noded\n", 0o755)
         self.unit("prune.service", "[Service]\nExecStartPre=/opt/bin/prune\nExecStart=/bin/true\n")
-        self.unit("copy.service", "[Unit]\nConflicts=noded.service\n[Service]\nExecStart=/bin/true\n")
+        self.unit(
+            "copy.service", "[Unit]\nConflicts=noded.service\n[Service]\nExecStart=/bin/true\n"
+        )
         for file, text in (
             ("etc/crontab", "PATH=/opt/bin:/usr/bin\n0 3 * * * root prune\n"),
             ("etc/anacrontab", "1 5 prune /opt/bin/prune\n"),

@@ -98,7 +98,9 @@ def test_a_job_that_stops_the_old_unit_needs_a_yes(host):
     host.shell("mkdir -p /etc/cron.d")
     host.put("/etc/cron.d/snapshot", f"0 3 * * * root systemctl stop {OLD_UNIT}; true\n")
     before = describe_services(host)
-    assert "/etc/cron.d/snapshot" in host.type(f"stagger setup --start --json {host.options}", range(2, 3))
+    assert "/etc/cron.d/snapshot" in host.type(
+        f"stagger setup --start --json {host.options}", range(2, 3)
+    )
     assert describe_services(host) == before
     take_over(host)
 
