@@ -8,6 +8,7 @@
 #include "node/agent/stop_gate.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/home/places.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/pace.h"
 #include "node/state/permit.h"
@@ -64,9 +65,24 @@ static bool is_held_by_operator(const struct agent *agent)
            coord_are_hours_closed(&agent->turn.policy, agent_chain_time(agent));
 }
 
+/* Returns how far the chain has come. The last moment can halt it, so an estimate by the clock
+ * counts only if neither the node nor its signing state tells: the chain might have stood still. */
+static uint64_t find_head(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    const uint64_t shown = vitals_find_head(&agent->vitals);
+    if (agent->vitals.run.answers)
+        return shown;
+    const uint64_t signed_to = home ? place_signed_height(home) : 0;
+    if (signed_to > 0 && signed_to >= shown)
+        return signed_to;
+    const uint64_t estimated = agreed_summarize(agent).head;
+    return estimated > shown ? estimated : shown;
+}
+
 static enum arming_moment judge_moment(const struct agent *agent, uint64_t height)
 {
-    const uint64_t head = agreed_summarize(agent).head;
+    const uint64_t head = find_head(agent);
     const uint64_t blocks = height > head ? height - head : 0;
     const struct pace pace = pace_measure(agent);
     const bool has_hook = settings_given(agent->settings, SETTING_HOOKS_PRE_STOP);
