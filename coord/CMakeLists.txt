@@ -5,6 +5,7 @@
 add_library(stagger_coord STATIC
     alarm.c
     alone.c
+    announced.c
     arming.c
     boundary.c
     budget.c

@@ -57,12 +57,14 @@ enum start_answer start_decide(const struct start_facts *facts)
         return START_NOT_ON_A_MIXTURE;
     if (facts->is_at_halt_height)
         return START_NOT_AT_HALT_HEIGHT;
+    if (facts->might_have_halted)
+        return START_NOT_IF_HALTED_UNSEEN;
     enum start_answer answer = judge_signing_state(&facts->signing);
     if (start_is_allowed(answer) && facts->is_too_early)
         return START_NOT_YET;
     if (start_is_allowed(answer) && facts->awaits_evidence)
         return START_NOT_BEFORE_EVIDENCE;
-    if (start_is_allowed(answer) && facts->awaits_log)
-        return START_NOT_BEFORE_LOG;
+    if (start_is_allowed(answer) && facts->awaits_height)
+        return START_NOT_BEFORE_HEIGHT_IS_KNOWN;
     return answer;
 }

@@ -47,7 +47,8 @@ struct start_facts {
     bool is_change_unfinished; /* of the data, or the previous version has yet to return */
     bool is_data_in_use;       /* a node that is not the driver's holds the databases */
     bool is_at_halt_height;    /* its settings have stopped it, and a start would take it further */
-    bool awaits_log;           /* its log has yet to be searched for a halt */
+    bool might_have_halted;    /* nothing shows that it is below that height (announced.h) */
+    bool awaits_height;        /* the same, while a witness is still being asked */
     bool is_too_early;         /* for its double_sign_check_height */
     struct signing_facts signing;
     bool signs_elsewhere; /* its local key has, and the operator has not released the node since */
@@ -69,6 +70,7 @@ enum start_answer {
     START_NOT_ON_DATA_IN_USE,
     START_NOT_ON_A_MIXTURE,
     START_NOT_AT_HALT_HEIGHT,
+    START_NOT_IF_HALTED_UNSEEN,
     START_NOT_BELOW_HALT, /* the signing state is lower than at the chain's halt */
     START_NOT_BELOW_COPY, /* it is lower, and the copy might be too */
     START_NOT_YET,
@@ -77,7 +79,7 @@ enum start_answer {
     START_NOT_WITH_LEFT_STATE,
     START_NOT_WITHOUT_RECORDS,
     START_NOT_ON_FULL_DISK,
-    START_NOT_BEFORE_LOG,
+    START_NOT_BEFORE_HEIGHT_IS_KNOWN,
 };
 
 /* Returns whether the node can start now and with which signing state, or the first reason
@@ -93,7 +95,7 @@ static inline bool start_is_allowed(enum start_answer answer)
 static inline bool start_is_delayed(enum start_answer answer)
 {
     return answer == START_NOT_YET || answer == START_NOT_BEFORE_EVIDENCE ||
-           answer == START_NOT_BEFORE_LOG;
+           answer == START_NOT_BEFORE_HEIGHT_IS_KNOWN;
 }
 
 #endif

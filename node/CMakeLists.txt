@@ -611,6 +611,7 @@ add_library(stagger_node STATIC
     upgrade/agreed_report.c
     upgrade/agreed_request.c
     upgrade/agreed_rules.c
+    upgrade/agreed_start.c
     upgrade/at_height.c
     upgrade/at_height_report.c
     upgrade/steps.c

@@ -16,6 +16,7 @@
 #include "node/notify/queue.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/status/planned.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/target.h"
 #include "node/vitals/writer.h"
@@ -384,6 +385,8 @@ static void note_driver_step(struct agent *agent, bool ok, const char *text)
     guard_end_step(agent, step, ok);
     agent->guard.signing.was_stopped |= ok && step == STEP_STOP;
     guard_poll_signing_state(agent, true);
+    if (ok && step == STEP_STOP)
+        agreed_note_stop(agent);
     bool is_as_wanted = ok || agent->owner.doing.is_interrupted;
     agent_say(agent, is_as_wanted ? LEVEL_INFO : LEVEL_UNUSUAL, "%s", text);
     if (ok && agent->owner.doing.goal == WANT_RESTORE)

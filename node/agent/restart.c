@@ -12,6 +12,7 @@
 #include "node/state/need.h"
 #include "node/state/permit.h"
 #include "node/status/incident.h"
+#include "node/upgrade/agreed.h"
 #include "node/upgrade/steps.h"
 #include "node/upgrade/upgrade.h"
 
@@ -38,12 +39,20 @@ static bool is_typed_with_now(const struct agent *agent, const struct agent_requ
     return stop_gate_classify_request(agent, request).cause == STOP_FOR_RESTART_NOW;
 }
 
+/* Returns whether the node is down for want of evidence that it is below an announced height. The
+ * page then offers a plain `reboot`, as the operator's word. */
+static bool awaits_word_about_height(const struct agent *agent)
+{
+    return agent->node.agreed.is_start_unsafe && !agent_is_in_maintenance(agent);
+}
+
 bool restart_takes_request(const struct agent *agent, const struct agent_request *request)
 {
     if (request->question != ASK_REBOOT || *request->target || request->restore ||
         request->end_maintenance || request->owner != REQUEST_OF_OPERATOR)
         return false;
-    if (is_typed_with_now(agent, request) || owner_is_restarting(&agent->owner))
+    if (is_typed_with_now(agent, request) || owner_is_restarting(&agent->owner) ||
+        awaits_word_about_height(agent))
         return true;
     bool is_in_halt = agent->follow.halted && !agent->instance.suspended && !agent->node.halted;
     bool is_down = agent->vitals.process.state == VITALS_PROCESS_DOWN;
@@ -60,7 +69,7 @@ json_t *restart_find_refusal(const struct agent *agent, const struct agent_reque
     bool is_starting = runtime_is_starting(agent->runtime);
     bool is_changing = agent->node.step != STEP_NONE || agent->core.memory.step == STEP_REINIT ||
                        agent->owner.life.stage == LIFE_RETURNING;
-    bool can_interrupt = owner_repeats_start(&agent->owner) ||
+    bool can_interrupt = owner_repeats_start(&agent->owner) || awaits_word_about_height(agent) ||
                          !stop_heeds(stop_gate_classify_request(agent, request), STOP_MIGRATES);
     if (is_starting && can_interrupt)
         return NULL;
@@ -152,6 +161,8 @@ json_t *restart_begin(struct agent *agent, const struct agent_request *request)
         agent->desk->restart.stage = RESTART_TYPED;
         agent->desk->restart.request = *request;
     }
+    if (awaits_word_about_height(agent))
+        agreed_deny_halt(agent);
     restart_node(agent);
     if (is_plain_reboot_queued(agent))
         replace_queued_reboot(agent);

@@ -195,6 +195,7 @@ static void note_start(void *owner)
     writer_take_start(owner);
     guard_note_start(owner);
     basis_note_start(owner);
+    agreed_note_launch(owner);
     boot_bar_lift(owner);
 }
 

@@ -57,11 +57,10 @@ static void request_tail(struct exit_reason *reader, uint32_t lines);
 
 /* Reports the failure to the owner. If the lines
  * were the end of a crash, it first reads further back, unless the owner would get lines twice. */
-static void on_log_ended(void *owner, const struct docker_reply *reply)
+static void on_log_ended(void *owner, const struct docker_reply *)
 {
     struct exit_reason *reader = owner;
     struct fault text = reader->text;
-    reader->is_unread = !reply->ok;
     add_log_byte(reader, '\n');
     if (node_words_lack_crash(&reader->words) && reader->lines < CRASH_LINES &&
         !reader->line_read) {

@@ -19,7 +19,6 @@ struct exit_reason {
     int64_t since_s;            /* Unix time of the first line; 0: any */
 
     struct node_words words; /* the result */
-    bool is_unread;          /* the Engine has not sent the whole log */
 
     struct docker_call *call;
     struct fault text;

@@ -33,10 +33,11 @@ static void record_failure(struct keeper *keeper, const char *text)
     (void)fault_set(&keeper->facts.trouble, "%s", text);
 }
 
-/* A node that is stopped or halts exits with 0, or with 128 and a signal's number. */
+/* A node that is stopped or halts exits with 0, or with 128 and a signal's number. Docker gives
+ * 255 to a container that a power cut has ended. */
 static bool is_status_of_crash(int64_t status)
 {
-    return status > 0 && status < 128;
+    return (status > 0 && status < 128) || status == 255;
 }
 
 /* --- Docker --- */

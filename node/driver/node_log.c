@@ -1,7 +1,6 @@
 #include "node/driver/node_log.h"
 
 #include <assert.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -49,15 +48,6 @@ bool node_log_is_available(const struct node_log *log)
     return find_log_file(log, path) || keeper == KEEPER_UNIT || keeper == KEEPER_CONTAINER;
 }
 
-bool node_log_is_cleaned_up(const struct node_log *log)
-{
-    char path[PATH_MAX];
-    if (!runtime_driver(log->settings)->is_parent || !find_log_file(log, path))
-        return false;
-    RIGHTS_FOR(path);
-    return access(path, F_OK) != 0 && errno == ENOENT;
-}
-
 struct log_position node_log_find_end(const struct node_log *log)
 {
     char path[PATH_MAX];
@@ -90,7 +80,6 @@ static void on_line(void *owner, const struct node_line *line)
 static void scan_log_file(struct node_log *log, const char *path, int64_t since)
 {
     int OPENED file = open_log(path);
-    log->has_failed = file < 0;
     if (!node_line_pass_file(file, since, TAIL_BYTES, on_line, log))
         return;
     if (log->seeks_crash)
@@ -103,9 +92,8 @@ static const char *name_journal_output(const struct node_log *log)
     return log->journal_output ? log->journal_output : JOURNAL_OUTPUT;
 }
 
-/* Reads what journalctl has printed, newest line first, in the order in which the node wrote it.
- * Returns whether there was anything. */
-static bool scan_journal_output(struct node_log *log)
+/* Reads what journalctl has printed, newest line first, in the order in which the node wrote it. */
+static void scan_journal_output(struct node_log *log)
 {
     size_t size = (size_t)(log->is_far_back ? CRASH_BYTES : TAIL_BYTES);
     char path[PATH_MAX], *text = calloc(1, size + 1);
@@ -121,21 +109,17 @@ static bool scan_journal_output(struct node_log *log)
             node_line_pass(text + at, on_line, log);
     }
     free(text);
-    return length > 0;
 }
 
 static void start_journal_scan(struct node_log *log, int64_t since_ms);
 
-/* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. A user
- * who is not allowed to read the journal gets no lines and no error. So a search counts as failed
- * until one has brought a line: about a unit that has exited, systemd writes lines of its own. */
+/* Passes the failure found in the journal, if any, to the owner once `journalctl` has exited. */
 static void on_journal_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
-    (void)text;
+    (void)ok, (void)text;
     log->errand = NULL;
-    log->is_journal_open |= scan_journal_output(log);
-    log->has_failed = !ok || !log->is_journal_open;
+    scan_journal_output(log);
     if (node_words_lack_crash(&log->words) && !log->is_far_back) {
         log->is_far_back = true;
         log->words = (struct node_words){.rank = WORDS_NONE};
@@ -188,7 +172,6 @@ static void start_journal_scan(struct node_log *log, int64_t since_ms)
     text_fit(path, sizeof path, "%s/%s", log->dir, name_journal_output(log));
     /* A file that cannot be removed has the lines of an earlier search. */
     log->errand = disk_allows(path, F_OK) ? nullptr : errand_run(&config, &unused);
-    log->has_failed |= !log->errand;
 }
 
 /* Passes the failure found in the container's log, if any, to the owner once the log has ended. */
@@ -196,7 +179,6 @@ static void on_container_read(void *owner, bool ok, const char *text)
 {
     struct node_log *log = owner;
     (void)ok, (void)text;
-    log->has_failed = log->container->is_unread;
     log->done(log->owner, &log->found);
 }
 
@@ -207,7 +189,6 @@ static void start_container_scan(struct node_log *log, int64_t since_ms)
     if (!log->docker)
         log->docker = docker_create(log->loop, settings_text(log->settings, SETTING_DOCKER_SOCKET),
                                     PATIENCE_MS, &unused);
-    log->has_failed |= !log->docker;
     if (!log->docker)
         return;
     if (!log->container)
@@ -250,5 +231,4 @@ void node_log_close(struct node_log *log)
     docker_destroy(&log->docker);
     free(log->container);
     log->container = NULL;
-    log->has_failed = false;
 }

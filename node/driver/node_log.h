@@ -32,9 +32,7 @@ struct node_log {
     void (*done)(void *owner, const struct failure_line *found);
     node_line_taker *line;      /* gets each line that is read; can be NULL */
     const char *journal_output; /* a file of its own in `dir`, to search next to others; or NULL */
-    bool seeks_crash;     /* it reads back to the cause of a long stack; not together with `line` */
-    bool has_failed;      /* the latest search could not read the log, or not to its end */
-    bool is_journal_open; /* a search has brought lines from it; node_log_close() keeps this */
+    bool seeks_crash; /* it reads back to the cause of a long stack; not together with `line` */
     /* while it reads */
     struct errand *errand;
     struct docker *docker;
@@ -47,9 +45,6 @@ struct node_log {
 
 /* Returns whether the agent knows where the node's output goes. */
 bool node_log_is_available(const struct node_log *log);
-
-/* Returns whether someone has removed the agent's own node.log. The next start creates it again. */
-bool node_log_is_cleaned_up(const struct node_log *log);
 
 /* Returns the present end of the node's output, from which node_log_read() can search later. */
 struct log_position node_log_find_end(const struct node_log *log);

@@ -26,6 +26,9 @@ MUST_CHECK bool group_open(struct agent *agent, void (*looked)(struct agent *age
                            struct fault *fault);
 void group_close(struct agent *agent);
 
+/* Returns the highest block of a different member that is not catching up, or 0. */
+uint64_t group_find_head(const struct agent *agent);
+
 /* --- gate.c --- */
 
 /* Takes note of whether a turn is requested, and returns whether the core must not begin one

@@ -301,6 +301,18 @@ static void witness_chain(struct agent_group *group)
         witness_take_height(group->agent, VITALS_MEMBERS, best);
 }
 
+uint64_t group_find_head(const struct agent *agent)
+{
+    const struct agent_group *group = agent->group;
+    uint64_t best = 0;
+    for (uint32_t i = 0; group && i < group->rule.terms.count; i++) {
+        const struct group_look *look = &group->rule.members[i].look;
+        if (i != group->rule.self && look->claim == GROUP_IN_SYNC && look->height.n > best)
+            best = look->height.n;
+    }
+    return best;
+}
+
 /* Says once if the others would take this validator for a sentry while it has no voting power. */
 static void warn_of_unlisted_role(struct agent_group *group)
 {

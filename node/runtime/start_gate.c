@@ -19,6 +19,7 @@ static const char *const sentences[] = {
         "and whatever starts it",
     [START_NOT_ON_A_MIXTURE] = "the previous version has not returned yet",
     [START_NOT_AT_HALT_HEIGHT] = "it has reached its halt-height",
+    [START_NOT_IF_HALTED_UNSEEN] = "nothing shows whether it has halted at the agreed height",
     [START_NOT_BELOW_HALT] =
         "its signing state is lower than when the chain halted, so it could sign a height twice",
     [START_NOT_BELOW_COPY] = "its signing state is lower than it was, as after a snapshot, "
@@ -30,7 +31,8 @@ static const char *const sentences[] = {
     [START_NOT_WITHOUT_RECORDS] =
         "one of the agent's records cannot be read, and its disk is full: make room",
     [START_NOT_ON_FULL_DISK] = "its signing state cannot be written: make room on its disk",
-    [START_NOT_BEFORE_LOG] = "its log is searched for a halt at the agreed height",
+    [START_NOT_BEFORE_HEIGHT_IS_KNOWN] =
+        "other nodes are asked whether the chain is still below the agreed height",
 };
 
 const char *start_gate_explain(enum start_answer answer)

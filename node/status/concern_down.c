@@ -252,7 +252,7 @@ static struct problem explain_unsafe_start(const struct agent *agent)
     struct problem problem = problem_make(PROBLEM_NODE_MAYBE_HALTED);
     problem_advise(&problem, remedy_advise_log(agent->settings));
     problem_advise(&problem, advice_mention(SHELL_LINE("stagger", "upgrade", "go"),
-                                            "if its log ends there, install the new version"));
+                                            "if it has halted there, install the new version"));
     problem_advise(&problem,
                    advice_mention(SHELL_LINE("stagger", "reboot"), "otherwise start the old one"));
     return problem;
@@ -291,6 +291,10 @@ static bool explain_stray_node(const struct agent *agent, const char *trouble,
 
 bool status_explain_node_down(const struct agent *agent, bool lasts, struct problem *problem)
 {
+    if (agent->node.agreed.is_start_unsafe && !agent_is_in_maintenance(agent)) {
+        *problem = explain_unsafe_start(agent);
+        return true;
+    }
     /* The message of the node's last exit stays the cause while it is started again and again. */
     enum coord_state state = agent->core.memory.state;
     const char *trouble = agent->runtime ? agent->node.trouble : "";
@@ -318,9 +322,7 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
     if (*trouble && !agent->node.halted &&
         (explain_stray_node(agent, trouble, problem) || explain_roots_data(agent, problem)))
         return true;
-    if (agent->node.agreed.is_start_unsafe)
-        *problem = explain_unsafe_start(agent);
-    else if (is_owed)
+    if (is_owed)
         *problem = explain_owed_start(agent, trouble, words);
     else if (*trouble)
         *problem = explain_exited_node(agent, trouble, words);

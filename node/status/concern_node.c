@@ -460,6 +460,8 @@ static const char *find_agent_trouble(const struct agent *agent)
         return "";
     if (*find_obstacle(agent))
         return find_obstacle(agent);
+    if (agent->node.agreed.is_start_unsafe) /* its advice would be to start the node */
+        return "";
     if (agent->follow.stage != AGENT_READING && log->progresses)
         return "";
     if (agent->follow.stage != AGENT_READING)

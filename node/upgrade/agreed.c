@@ -59,7 +59,7 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
     const struct agreed *agreed = agent->upgrade->agreed;
     const struct vitals_exits *exits = &agent->vitals.exits;
     bool has_exited = sight->silent_ms >= CRASHED_MS && agent->vitals.process.has_exited;
-    if (agent->vitals.process.state != VITALS_PROCESS_DOWN || agreed_has_exited_silently(agent))
+    if (agent->vitals.process.state != VITALS_PROCESS_DOWN)
         return false;
     bool has_crashed = keeper_get_facts(boot_bar_get_keeper(agent))->has_crashed;
     if (!boot_bar_owes_policy(agent) || !agent->node.agreed.fears_restarts)
@@ -67,25 +67,14 @@ static bool has_crashed_unattended(const struct agent *agent, const struct agree
     return exits->latest_run > agreed->exited_run || (has_exited && has_crashed);
 }
 
-/* Says why the agent cannot tell whether the node has halted, and what to type in either case. */
-static struct agent_reason explain_unseen_halt(const struct agent *agent)
+/* Says that the agent cannot tell whether the node has halted, and what to type in either case. */
+static struct agent_reason explain_unseen_halt(void)
 {
-    bool has_exited = agreed_has_exited_silently(agent);
     struct agent_reason why =
-        has_exited ? reason_format(AGREED_TROUBLE, true,
-                                   "the node has exited, and its log_level hides whether it has "
-                                   "halted at that height")
-                   : reason_format(AGREED_TROUBLE, true,
-                                   "the node does not answer, and might have halted at that "
-                                   "height unseen, since %s",
-                                   agent->upgrade->agreed->watch.log.has_failed
-                                       ? "its log cannot be read"
-                                       : "process.log is not set");
-    why = reason_advise(
-        why, advice_mention(SHELL_LINE("stagger", "upgrade", "go"), "%s, install the new version",
-                            has_exited ? "if it has reported no error"
-                                       : "if its log says \"halt per configuration\" or "
-                                         "\"halting node\""));
+        reason_format(AGREED_TROUBLE, true,
+                      "the node is down, and nothing shows whether it has halted at that height");
+    why = reason_advise(why, advice_mention(SHELL_LINE("stagger", "upgrade", "go"),
+                                            "if it has, install the new version"));
     return reason_advise(
         why, advice_mention(SHELL_LINE("stagger", "reboot"), "otherwise start the old one"));
 }
@@ -117,12 +106,12 @@ static void follow_node(struct agent *agent, bool ours, bool is_starting)
         agreed_cancel_plan(&next);
     }
     agreed_judge_node(&next, &sight);
-    next.has_exited = agreed_has_exited_silently(agent) || (next.has_exited && !sight.answers);
-    if (next.stage == AGREED_HALTED && versions_is_current(agent, &next.plan))
-        next.stage = AGREED_INSTALLED;
+    if (versions_is_current(agent, &next.plan))
+        agreed_take_event(&next, AGREED_VERSION_IS_INSTALLED);
     if (ours && next.stage != AGREED_HALTED && next.stage != AGREED_INSTALLED &&
         has_crashed_unattended(agent, &sight))
-        next.is_stuck = true;
+        agreed_take_event(&next, AGREED_START_IS_WANTED);
+    agreed_follow_evidence(agent, &next, ours, is_starting);
     agreed->exited_run = agent->vitals.exits.latest_run;
     (void)agreed_commit(agent, &next);
 }
@@ -204,10 +193,10 @@ static void keep_setting(struct agent *agent)
     agreed->is_file_set = may_write && write_wanted_height(agent, &failure);
     if (is_safe && *failure.text)
         trouble = reason_format(AGREED_TROUBLE, true, "%s", failure.text);
-    else if (is_safe && record->is_overruled)
+    else if (is_safe && record->setting == SETTING_IS_OVERRULED)
         trouble = explain_overruled_height(record);
-    else if (is_safe && agreed_might_have_halted(agent))
-        trouble = explain_unseen_halt(agent);
+    else if (is_safe && agreed_needs_operator(agent))
+        trouble = explain_unseen_halt();
     if (trouble.code && strcmp(trouble.sentence, agreed->trouble.sentence) != 0)
         agent_say_of_upgrade(agent, LEVEL_UNUSUAL, record->plan.name, "%s", trouble.sentence);
     if (!agreed->is_unsaved)
@@ -223,7 +212,7 @@ static uint64_t find_restart_height(const struct agent *agent)
     uint64_t wanted = agreed_find_wanted_height(record);
     bool is_owed =
         record->written != wanted || agreed_owes_restart(record, agreed_node_get_pid(agent));
-    if (!is_owed || record->is_stuck || record->stage == AGREED_HALTED ||
+    if (!is_owed || record->run == RUN_STUCK || record->stage == AGREED_HALTED ||
         record->stage == AGREED_INSTALLED)
         return 0;
     if (record->loaded > 0 && (wanted == 0 || record->loaded < wanted))
@@ -241,34 +230,41 @@ static int64_t choose_turn_pause_ms(const struct agent *agent)
     return blocks < (uint64_t)(TURN_AGAIN_MS / pace_ms) ? (int64_t)blocks * pace_ms : TURN_AGAIN_MS;
 }
 
+static bool has_open_request(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (requests->list[i].owner == REQUEST_OF_AGREED_HEIGHT &&
+            requests->list[i].stage <= REQUEST_CARRIED_OUT)
+            return true;
+    return false;
+}
+
 /* Requests the turn in which the node reads its settings again. Whatever the operator has requested
  * restarts it too, and comes first. A node that does not answer might have been stopped on purpose,
  * and reads them when it is started. */
 static void keep_turn(struct agent *agent, bool ours)
 {
     struct agreed *agreed = agent->upgrade->agreed;
-    struct agreed_record next = agreed->record;
     const struct coord_memory *m = &agent->core.memory;
     bool is_needed = agent->node.agreed.restart_by > 0;
     if (!agent->runtime || !agent_is_ready(agent))
         return;
     if (!is_needed) {
         agent->callbacks.withdraw(agent, REQUEST_OF_AGREED_HEIGHT);
-        next.has_asked = false;
         agreed->refusal.text[0] = '\0';
     } else if (m->errand != ERRAND_NONE || m->later_ms > 0) {
         agreed->refusal.text[0] = '\0';
-        agreed->turn_ms = next.has_asked ? zclock_mono() + choose_turn_pause_ms(agent) : 0;
+        if (has_open_request(&agent->owner.requests))
+            agreed->turn_ms = zclock_mono() + choose_turn_pause_ms(agent);
     } else if (ours && agreed->is_file_set && !*agreed->trouble.sentence &&
                agent->vitals.run.answers && agreed->watch.heard_ms >= agreed->edited_ms &&
                zclock_mono() >= agreed->turn_ms) {
         struct fault refusal = {""};
         agreed->turn_ms = zclock_mono() + REFUSED_AGAIN_MS;
-        next.has_asked = agent->callbacks.turn(agent, REQUEST_OF_AGREED_HEIGHT, 0, "", &refusal);
-        if (!next.has_asked) /* otherwise the last one stands until the turn is in the queue */
+        /* An earlier refusal stands until the turn is in the queue. */
+        if (!agent->callbacks.turn(agent, REQUEST_OF_AGREED_HEIGHT, 0, "", &refusal))
             agreed->refusal = refusal;
     }
-    (void)agreed_commit(agent, &next);
 }
 
 bool agreed_can_restart_arm(const struct agent *agent)
@@ -314,9 +310,10 @@ static void finish_if_over(struct agent *agent)
     struct agreed *agreed = agent->upgrade->agreed;
     const struct agreed_record *record = &agreed->record;
     bool has_succeeded = record->stage == AGREED_INSTALLED && has_trial_succeeded(agent);
-    bool is_disarmed = record->stage == AGREED_CANCELLED && !record->is_stuck &&
+    bool is_disarmed = record->stage == AGREED_CANCELLED && record->run != RUN_STUCK &&
                        !agreed_owes_restart(record, agreed_node_get_pid(agent));
-    bool is_clean = agreed->is_file_set || (record->written == 0 && !record->is_stale);
+    bool is_clean =
+        agreed->is_file_set || (record->written == 0 && !agreed_is_setting_unread(record));
     if ((!has_succeeded && !is_disarmed) || !is_clean || *record->policy)
         return;
     agreed_update_history(agent, has_succeeded);
@@ -340,7 +337,7 @@ static void publish_heights(struct agent *agent)
     agent->node.agreed.height = agreed_find_wanted_height(record);
     agent->node.agreed.written = record->written;
     agent->node.agreed.restart_by = find_restart_height(agent);
-    agent->node.agreed.is_start_unsafe = agreed_might_pass_height(agent);
+    agent->node.agreed.is_start_unsafe = agreed_lacks_evidence(agent);
     agent->node.agreed.has_halted = record->stage == AGREED_HALTED;
     agent->node.agreed.fears_restarts = could_restart_do_harm(agent);
 }
@@ -375,14 +372,14 @@ static void repeat_after_restore(struct agent *agent)
 {
     json_auto_t *history = history_read(agent_dir(agent), NULL);
     const json_t *upgrade = history_find_restored(history);
-    struct agreed_record next = {.stage = AGREED_PLANNED,
-                                 .plan.height = (uint64_t)in_number(upgrade, "height"),
+    struct agreed_record next = {.plan.height = (uint64_t)in_number(upgrade, "height"),
                                  .is_repeated = true};
     struct cosmovisor tree;
     if (!upgrade || !cosmovisor_find(&tree, agent->settings, NULL) ||
         !cosmovisor_is_current(&tree, in_text(upgrade, "restored")))
         return;
     snprintf(next.plan.name, sizeof next.plan.name, "%s", in_text(upgrade, "name"));
+    agreed_take_event(&next, AGREED_IS_PLANNED);
     agreed_node_forget(agent);
     keeper_look(boot_bar_get_keeper(agent));
     (void)agreed_commit(agent, &next);
@@ -400,10 +397,11 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts)
     follow_node(agent, agent_node_is_free(agent), true);
     keep_setting(agent);
     publish_heights(agent);
-    facts->awaits_log = agreed_awaits_log(agent);
+    const enum announced_answer answer = agreed_judge_start(agent).answer;
+    facts->awaits_height = answer == ANNOUNCED_WAIT;
+    facts->might_have_halted = answer == ANNOUNCED_PAGE;
     if (agreed_owns_setting(agent))
-        facts->is_at_halt_height =
-            agreed->record.stage == AGREED_HALTED || agreed_might_pass_height(agent);
+        facts->is_at_halt_height = answer == ANNOUNCED_SWITCH;
     else if (facts->is_at_halt_height) /* that was before the height was removed */
         facts->is_at_halt_height =
             halt_settings_block_start(agent->settings, agent->node.facts.shown, &ignored);
@@ -420,14 +418,43 @@ void agreed_take_start_answer(struct agent *agent, enum start_answer answer, str
                         "the node has halted at height %" PRIu64 " for upgrade %s, and starts "
                         "again with that version",
                         next.plan.height, name_shorten(next.plan.name).text);
-    else if (answer == START_NOT_AT_HALT_HEIGHT && agreed_might_pass_height(agent))
-        (void)fault_set(why, "%s", explain_unseen_halt(agent).sentence);
-    if (!is_starting || !start_is_allowed(answer) || next.stage == AGREED_NONE)
+    if (!is_starting || next.stage == AGREED_NONE)
         return;
-    agreed_node_forget(agent);
-    next.is_stuck = next.has_exited = false;
-    if (agreed->is_file_set)
-        agreed_note_start(&next);
+    if (answer == START_NOT_IF_HALTED_UNSEEN || answer == START_NOT_BEFORE_HEIGHT_IS_KNOWN)
+        agreed_take_event(&next, AGREED_START_IS_WANTED);
+    if (start_is_allowed(answer)) {
+        agreed_node_forget(agent);
+        /* The gate asks again after the hooks, when this start has armed the node already. */
+        agreed_clear_node(agent, &next, AGREED_START_IS_ALLOWED);
+        if (agreed->is_file_set)
+            agreed_note_start(&next);
+    }
+    (void)agreed_commit(agent, &next);
+    publish_heights(agent);
+}
+
+void agreed_note_launch(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    agent->upgrade->agreed->watch.absence = (struct agreed_absence){};
+    agreed_take_event(&next, AGREED_NODE_RUNS);
+    (void)agreed_commit(agent, &next);
+}
+
+void agreed_note_stop(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    if (next.stage != AGREED_PLANNED)
+        return;
+    agreed_follow_evidence(agent, &next, false, false);
+    (void)agreed_commit(agent, &next);
+    publish_heights(agent);
+}
+
+void agreed_deny_halt(struct agent *agent)
+{
+    struct agreed_record next = agent->upgrade->agreed->record;
+    agreed_clear_node(agent, &next, AGREED_START_IS_ALLOWED);
     (void)agreed_commit(agent, &next);
     publish_heights(agent);
 }
@@ -457,7 +484,7 @@ bool agreed_owns_setting(const struct agent *agent)
 bool agreed_needs_restart(const struct agent *agent)
 {
     const struct agreed *agreed = agent->upgrade->agreed;
-    return agreed->record.is_stuck && agreed->record.stage != AGREED_HALTED &&
+    return agreed->record.run == RUN_STUCK && agreed->record.stage != AGREED_HALTED &&
            agreed->is_file_set && zclock_mono() - agent->node.step_ms >= REFUSED_AGAIN_MS &&
            agreed->record.written == agreed_find_wanted_height(&agreed->record);
 }

@@ -15,6 +15,7 @@
  *
  *     agreed_request.c   the operator's commands, and the plans that are refused
  *     agreed.c           keeps app.toml, the supervisor and the turn in line with the record
+ *     agreed_start.c     the evidence on which the old version can start (coord/announced.h)
  *     agreed_host.c      what on this host stands against arming
  *     agreed_node.c      watches the node: its heights, its output, the height that it reports
  *     agreed_commit.c    takes each change into the file, the log and the history
@@ -41,11 +42,13 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
 json_t *agreed_cancel(struct agent *agent);
 /* Returns why there is nothing to cancel, or NULL if there is. */
 json_t *agreed_refuse_cancel(const struct agent *agent);
-/* Returns whether only the operator can tell that the node has halted: it is silent, the height has
- * probably come, and the agent cannot read its output. A node that catches up can halt that way. */
+/* Returns whether only the operator can tell that the node has halted: it is down, and nothing shows
+ * whether it has come to the height. */
 bool agreed_might_have_halted(const struct agent *agent);
 /* Takes the operator's word that it has halted, so that the new version is installed. */
 json_t *agreed_confirm_halt(struct agent *agent);
+/* Takes his word that it has not, so that the old version can start once. */
+void agreed_deny_halt(struct agent *agent);
 
 /* --- the question before each start of the node (coord/start.h) --- */
 
@@ -54,6 +57,10 @@ void agreed_add_start_facts(struct agent *agent, struct start_facts *facts);
 /* Notes a start as the proof that the node has the height, or explains a refusal in `why`. The gate
  * asks for no facts if it finds the node running, and such a start proves nothing. */
 void agreed_take_start_answer(struct agent *agent, enum start_answer answer, struct fault *why);
+/* Notes that a start has passed the gate for the last time, which uses its evidence up. */
+void agreed_note_launch(struct agent *agent);
+/* Stores at once what the agent's own stop of the node shows, since the host might boot next. */
+void agreed_note_stop(struct agent *agent);
 
 /* --- the turn --- */
 

@@ -10,6 +10,16 @@
 /* All times are of zclock_mono(). */
 #define AGREED_TROUBLE "agreed" /* the code of each reason in `trouble` */
 
+enum agreed_witness { WITNESS_BY_FEED, WITNESS_OF_OTHERS, WITNESS_OF_GROUP, WITNESS_KIND_COUNT };
+
+/* What the agent has seen since a run of the node has ended. */
+struct agreed_absence {
+    int64_t since_ms; /* 0: the node is not known to be down */
+    int64_t polled_ms;
+    uint64_t first_heights[WITNESS_KIND_COUNT];
+    uint64_t witnessed; /* the highest block to which a witness has risen */
+};
+
 struct agreed_watch {
     uint64_t ticket;             /* of the query in progress */
     int64_t asked_ms, heard_ms;  /* when the latest query began, and the latest that has ended */
@@ -21,9 +31,9 @@ struct agreed_watch {
     struct log_position since; /* the halt is searched from here, */
     struct log_position mark;  /* and from here after a later answer from far below the height */
     int64_t marked_ms;
-    int64_t read_ms;     /* when the latest search began */
-    int64_t searched_ms; /* all that was printed before then has been searched, or does not count */
+    int64_t read_ms; /* when the latest search began */
     uint64_t logged;
+    struct agreed_absence absence;
 };
 
 struct agreed {
@@ -57,6 +67,23 @@ bool agreed_owns_setting(const struct agent *agent);
 /* Returns whether the node has stopped, and is to be started again as it is. */
 bool agreed_needs_restart(const struct agent *agent);
 
+/* --- agreed_start.c --- */
+
+/* Moves the stage of the node's run by what is known now, and keeps the record's last block fresh.
+ * `ours` means that no turn or maintenance is using the node, and `is_starting` that the start gate
+ * is asking. */
+void agreed_follow_evidence(struct agent *agent, struct agreed_record *record, bool ours,
+                            bool is_starting);
+/* Takes an event after which the node can start, as long as no node runs on its present data. */
+void agreed_clear_node(const struct agent *agent, struct agreed_record *record,
+                       enum agreed_event event);
+struct announced_verdict agreed_judge_start(const struct agent *agent);
+/* Returns whether the node is down, and a start could take the old version past a halt that the
+ * agent has not seen (A3). */
+bool agreed_lacks_evidence(const struct agent *agent);
+/* Returns whether it might have halted, and its log and the witnesses have had their time. */
+bool agreed_needs_operator(const struct agent *agent);
+
 /* --- agreed_node.c --- */
 
 void agreed_node_open(struct agent *agent);
@@ -67,15 +94,6 @@ void agreed_node_look(struct agent *agent);
 void agreed_node_forget(struct agent *agent);
 /* Returns what is known of the node. `is_starting` means that it is about to be started. */
 struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool is_starting);
-/* Returns whether a node that logs no halt has exited by itself, when it can have reached the
- * height. */
-bool agreed_has_exited_silently(const struct agent *agent);
-/* Returns whether a start could take the old version past a halt that the agent has not seen. Only
- * the operator has it started then (A3). */
-bool agreed_might_pass_height(const struct agent *agent);
-/* Returns whether such a start has to wait, because the node's output has not been searched for the
- * halt since its run ended. A journal or a container's log takes a moment to read. */
-bool agreed_awaits_log(const struct agent *agent);
 /* Returns the node's process, or 0 if it is not known. */
 int agreed_node_get_pid(const struct agent *agent);
 

@@ -1,7 +1,6 @@
 /* Watches the node for an upgrade at an agreed height: which halt height it reports, how far it has
  * come, and whether its output says that it has halted. */
 #include <string.h>
-#include <sys/stat.h>
 
 #include "node/guard/boot_bar.h"
 #include "node/home/halt_settings.h"
@@ -23,8 +22,6 @@
 #define REFUSALS_MAX 3     /* the RPC opens a moment before the application has all its queries */
 #define GONE_MS 3000       /* in which a node that runs answers */
 #define JUST_NOW_MS 10000
-#define NS_PER_MS 1000000
-#define UNSEEN_MS 30000 /* of silence, by which a halt that left any trace has been found */
 
 /* --- the query Config --- */
 
@@ -129,24 +126,6 @@ static void mark_end_of_log(struct agreed_watch *watch)
     watch->marked_ms = zclock_mono();
 }
 
-static void note_end_of_search(struct agreed_watch *watch)
-{
-    if (!node_log_is_reading(&watch->log) && watch->read_ms > watch->searched_ms)
-        watch->searched_ms = watch->read_ms;
-}
-
-/* Begins a search, unless one is in progress. Only that of a file ends at once. The end of a run
- * leaves lines in a journal, so an empty search after it is a failure, whatever came before. */
-static void search_log(const struct agent *agent, struct agreed_watch *watch)
-{
-    if (node_log_is_reading(&watch->log))
-        return;
-    watch->log.is_journal_open &= agent->vitals.run.ended_ms <= watch->searched_ms;
-    watch->read_ms = zclock_mono();
-    node_log_read(&watch->log, watch->since);
-    note_end_of_search(watch);
-}
-
 /* Searches the node's output for the line of its halt. Strangers can write into that output, so
  * what is printed while the node is known to be far from the height does not count. A node that
  * catches up can get there between two answers, so only what it has printed before an answer is
@@ -159,17 +138,16 @@ static void follow_log(struct agent *agent, bool answers, bool is_urgent)
     bool is_far = answers ? watch->stored + HASTE_BLOCKS < height
                           : !vitals_get_answer(&agent->vitals)->is_catching_up && head > 0 &&
                                 head + NEAR_BLOCKS < height;
-    note_end_of_search(watch);
     if (height == 0 || is_far) {
         watch->logged = 0;
-        watch->searched_ms = zclock_mono();
         if (answers && watch->latest_ms > watch->marked_ms) {
             watch->since = watch->mark;
             mark_end_of_log(watch);
         }
     } else if ((!answers || watch->stored >= height) &&
                (is_urgent || zclock_mono() - watch->read_ms >= ASK_SOON_MS / 2)) {
-        search_log(agent, watch);
+        watch->read_ms = zclock_mono();
+        node_log_read(&watch->log, watch->since);
     }
 }
 
@@ -251,135 +229,6 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
                                  .logged = watch->logged};
 }
 
-static bool has_loaded_plan(const struct agreed_record *record)
-{
-    return record->stage == AGREED_PLANNED && record->loaded == record->plan.height;
-}
-
-/* Estimates the chain's height from the node's latest signature and its time. Returns 0 if there is
- * none. */
-static uint64_t estimate_head_by_signature(const struct agent *agent)
-{
-    const char *home = place_home(agent->settings);
-    uint64_t height = home ? place_signed_height(home) : 0;
-    char path[PLACE_MAX];
-    struct stat state;
-    if (height == 0)
-        return 0;
-    place_signed(home, path);
-    int64_t age_ms = stat(path, &state) == 0 ? agent_now().ms - (int64_t)state.st_mtime * 1000 : 0;
-    return height + pace_estimate_blocks(pace_measure(agent), age_ms);
-}
-
-/* Returns whether the chain has probably come to the plan's height. An agent that has not seen its
- * node yet cannot tell how old its journal's last block is, so it also goes by the signing
- * state. */
-static bool has_height_come(const struct agent *agent)
-{
-    const struct agreed_record *record = &agent->upgrade->agreed->record;
-    int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
-    uint64_t stored = vitals_get_height(&agent->vitals), journaled = agent->found.head.n;
-    uint64_t by_clock = (stored > journaled ? stored : journaled) +
-                        pace_estimate_blocks(pace_measure(agent), silent_ms);
-    return by_clock >= record->plan.height ||
-           (stored == 0 && estimate_head_by_signature(agent) >= record->plan.height) ||
-           node_height_estimate_head(agent) >= record->plan.height;
-}
-
-/* Returns the time after which the node has taken no block: that of its last write, or else now.
- * Files that seem older than its latest block do not show its writes. */
-static struct instant find_end_of_run(const struct agent *agent)
-{
-    int64_t written_ms = node_progress_find_last_write_ns(place_home(agent->settings)) / NS_PER_MS;
-    const struct instant now = upgrade_now(agent);
-    if (written_ms <= vitals_get_answer(&agent->vitals)->block.time.ms)
-        return now;
-    return (struct instant){written_ms + now.ms - agent_now().ms}; /* on the same clock */
-}
-
-/* Returns whether the plan's height could not have come between the node's last block and the end
- * of its run, even at twice the busy pace. */
-static bool is_height_out_of_reach(const struct agent *agent)
-{
-    const uint64_t stored = vitals_get_height(&agent->vitals);
-    return stored > 0 && stored + node_height_bound_missed_blocks(agent, find_end_of_run(agent)) <
-                             agent->upgrade->agreed->record.plan.height;
-}
-
-/* Returns whether the agent is changing or restarting the node. A turn that only repeats its start
- * does what a supervisor would, and knows no more. */
-static bool is_node_being_restarted(const struct agent *agent)
-{
-    enum coord_step_kind step = agent->node.step;
-    return step == STEP_START ? agent->guard.signing.was_stopped : step != STEP_NONE;
-}
-
-static bool has_node_exited(const struct agent *agent)
-{
-    return agent->vitals.exits.count > 0 || agent->vitals.process.has_exited ||
-           agent->upgrade->agreed->record.has_exited;
-}
-
-bool agreed_has_exited_silently(const struct agent *agent)
-{
-    const struct agreed_record *record = &agent->upgrade->agreed->record;
-    if (!agent->runtime || is_node_being_restarted(agent) ||
-        agent->vitals.process.state == VITALS_PROCESS_UP || !has_loaded_plan(record) ||
-        !has_node_exited(agent))
-        return false;
-    bool is_unknown =
-        (!agent_is_ready(agent) || vitals_get_answer(&agent->vitals)->is_catching_up) &&
-        !agent->node.facts.has_logged_failure;
-    return (is_unknown || has_height_come(agent)) && agreed_is_halt_unlogged(agent) &&
-           !is_height_out_of_reach(agent);
-}
-
-/* Returns whether the agent has no log that would show a halt, or has failed to read that. A file
- * that was cleaned up hides nothing if the node is down for a turn, and has not exited by itself. */
-static bool is_log_unread(const struct agent *agent)
-{
-    const struct node_log *log = &agent->upgrade->agreed->watch.log;
-    if (!log->has_failed)
-        return !node_log_is_available(log);
-    const struct coord_memory *turn = agent_find_turn_memory(agent);
-    const bool is_down_for_turn = turn && agent->vitals.process.state != VITALS_PROCESS_UP &&
-                                  (turn->state == COORD_OFFLINE || turn->state == COORD_SYNCING);
-    return !is_down_for_turn || has_node_exited(agent) || !node_log_is_cleaned_up(log);
-}
-
-/* Returns whether the node can have come to its halt without the agent's knowledge. */
-static bool can_halt_be_unseen(const struct agent *agent)
-{
-    return has_loaded_plan(&agent->upgrade->agreed->record) && is_log_unread(agent) &&
-           has_height_come(agent) && !is_height_out_of_reach(agent);
-}
-
-/* A node that is seen to be down leaves no further trace, and the start gate asks about it at once. */
-bool agreed_might_have_halted(const struct agent *agent)
-{
-    const struct vitals_process *process = &agent->vitals.process;
-    const bool is_seen_down = process->sees_runs && (process->state == VITALS_PROCESS_DOWN ||
-                                                     process->state == VITALS_PROCESS_STARTING);
-    int64_t silent_ms = zclock_mono() - agent->upgrade->agreed->watch.latest_ms;
-    return agreed_has_exited_silently(agent) || (is_seen_down && agreed_might_pass_height(agent)) ||
-           (silent_ms >= UNSEEN_MS && can_halt_be_unseen(agent));
-}
-
-bool agreed_might_pass_height(const struct agent *agent)
-{
-    return agreed_has_exited_silently(agent) ||
-           (agent->upgrade->agreed->record.sdk != SDK_STAYS && !is_node_being_restarted(agent) &&
-            can_halt_be_unseen(agent));
-}
-
-bool agreed_awaits_log(const struct agent *agent)
-{
-    const struct agreed *agreed = agent->upgrade->agreed;
-    const int64_t searched_ms = agreed->watch.searched_ms;
-    return has_loaded_plan(&agreed->record) && agreed->record.sdk != SDK_STAYS &&
-           (searched_ms == 0 || searched_ms < agent->vitals.run.ended_ms);
-}
-
 static void cancel_query(struct agent *agent)
 {
     struct agreed_watch *watch = &agent->upgrade->agreed->watch;
@@ -396,7 +245,6 @@ void agreed_node_forget(struct agent *agent)
     node_log_close(&watch->log);
     mark_end_of_log(watch);
     watch->since = watch->mark;
-    watch->searched_ms = watch->marked_ms;
     watch->logged = watch->stored = watch->applied = watch->refusals = 0;
 }
 

@@ -82,7 +82,7 @@ void agreed_report_describe(const struct agent *agent, char *text, size_t size)
                  height, name_shorten(name).text,
                  versions_is_current(agent, &record->plan) ? "its version is on trial now"
                                                            : "still runs the old version");
-    else if (record->stage == AGREED_CANCELLED && record->is_stuck)
+    else if (record->stage == AGREED_CANCELLED && record->run == RUN_STUCK)
         snprintf(text, size, "upgrade %s is cancelled, and the halted node is started again",
                  name_shorten(name).text);
     else if (record->stage == AGREED_CANCELLED && agent->node.agreed.restart_by > 0)

@@ -146,7 +146,7 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
     bool takes_over = agreed->record.stage == AGREED_NONE && has_halted_by_hand(agent, height);
     if (takes_over) {
         next.written = next.loaded = height;
-        next.stage = AGREED_HALTED;
+        agreed_take_event(&next, AGREED_NODE_HALTS);
     }
     const struct agent_reason trouble = agreed_find_host_trouble(agent, &next);
     if ((takes_over || next.stage == AGREED_PLANNED) && trouble.code)
@@ -163,8 +163,7 @@ json_t *agreed_take_plan(struct agent *agent, const char *name, uint64_t height,
 json_t *agreed_confirm_halt(struct agent *agent)
 {
     struct agreed_record next = agent->upgrade->agreed->record;
-    next.stage = AGREED_HALTED;
-    next.is_stuck = false;
+    agreed_take_event(&next, AGREED_NODE_HALTS);
     return apply_change(agent, &next);
 }
 

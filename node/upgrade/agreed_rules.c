@@ -1,11 +1,62 @@
 /* Decides what follows for an upgrade at an agreed height from what the operator and the node do
  * (agreed_record.h). */
+#include <assert.h>
 #include <string.h>
 
 #include "node/upgrade/agreed_record.h"
 
 #define STANDS_MS 10000 /* a node that still works on its last block has moved by then */
 #define FAILS_MS 15000  /* one that can be started at all is back by then, or at least running */
+
+/* --- the stages --- */
+
+/* A cell has the first letter of the next stage, or a dot if the stage stays.
+ *
+ *                                        the plan            the setting     the run
+ *
+ *                                        None
+ *                                        | Planned
+ *                                        | | Halted          Read            Open
+ *                                        | | | Installed     | Edited        | Held
+ *                                        | | | | Missed      | | Loading     | | Cleared
+ *                                        | | | | | Cancelled | | | Overruled | | | Stuck */
+/* clang-format off */
+static const struct { const char *plan, *setting, *run; } moves[AGREED_EVENT_COUNT] = {
+    [AGREED_IS_PLANNED] =               {"P P P P P P",      ". . . E",      ". . . ."},
+    [AGREED_IS_PLANNED_AGAIN] =         {". . . . . .",      ". . . E",      ". . . ."},
+    [AGREED_IS_CANCELLED] =             {"C C C C C C",      ". . . .",      ". . . ."},
+    [AGREED_NODE_HALTS] =               {". H . . . .",      ". . . .",      ". O O O"},
+    [AGREED_NODE_RUNS_PAST] =           {". M . . . .",      ". . . .",      ". . . ."},
+    [AGREED_DATA_ARE_OLDER] =           {". . P . . .",      ". . . .",      ". . . ."},
+    [AGREED_VERSION_IS_INSTALLED] =     {". . I . . .",      ". . . .",      ". . . ."},
+    [AGREED_FILE_IS_EDITED] =           {". . . . . .",      "E . E E",      ". . . ."},
+    [AGREED_FILE_IS_LOADED] =           {". . . . . .",      "L L . L",      ". . . ."},
+    [AGREED_HEIGHT_IS_REPORTED] =       {". . . . . .",      ". R R R",      ". . . ."},
+    [AGREED_OTHER_HEIGHT_IS_REPORTED] = {". . . . . .",      "E . O .",      ". . . ."},
+    [AGREED_NO_HEIGHT_IS_REPORTED] =    {". . . . . .",      ". . R .",      ". . . ."},
+    [AGREED_EDIT_IS_PAST] =             {". . . . . .",      ". R . R",      ". . . ."},
+    [AGREED_NODE_RUNS] =                {". . . . . .",      ". . . .",      ". O O O"},
+    [AGREED_NODE_GETS_STUCK] =          {". . . . . .",      ". . . .",      "S S S ."},
+    [AGREED_START_IS_WANTED] =          {". . . . . .",      ". . . .",      "H . S ."},
+    [AGREED_EVIDENCE_COMES] =           {". . . . . .",      ". . . .",      "C S . ."},
+    [AGREED_START_IS_ALLOWED] =         {". . . . . .",      ". . . .",      "C C . C"},
+};
+/* clang-format on */
+
+/* Returns the next stage by these cells. `letters` has the first letter of each stage. */
+static unsigned move_stage(const char *cells, const char *letters, size_t stage)
+{
+    assert(stage < strlen(letters));
+    const char *next = strchr(letters, cells[2 * stage]);
+    return (unsigned)(next ? (size_t)(next - letters) : stage);
+}
+
+void agreed_take_event(struct agreed_record *record, enum agreed_event event)
+{
+    record->stage = move_stage(moves[event].plan, "NPHIMC", record->stage);
+    record->setting = move_stage(moves[event].setting, "RELO", record->setting);
+    record->run = move_stage(moves[event].run, "OHCS", record->run);
+}
 
 /* --- the operator --- */
 
@@ -19,20 +70,19 @@ void agreed_set_plan(struct agreed_record *record, const struct height_plan *pla
 {
     bool keeps_stage = agreed_is_plan(record, plan) ||
                        (record->stage == AGREED_HALTED && record->plan.height == plan->height);
-    if (!keeps_stage) {
-        record->is_stuck |= record->stage == AGREED_HALTED;
-        record->stage = AGREED_PLANNED;
-        record->is_repeated = false;
-    }
+    if (!keeps_stage && record->stage == AGREED_HALTED)
+        agreed_take_event(record, AGREED_NODE_GETS_STUCK);
+    agreed_take_event(record, keeps_stage ? AGREED_IS_PLANNED_AGAIN : AGREED_IS_PLANNED);
     record->plan = *plan;
+    record->is_repeated &= keeps_stage;
     record->stays_down |= stays_down;
-    record->is_overruled = false; /* the operator might have removed the cause */
 }
 
 void agreed_cancel_plan(struct agreed_record *record)
 {
-    record->is_stuck |= record->stage == AGREED_HALTED;
-    record->stage = AGREED_CANCELLED;
+    if (record->stage == AGREED_HALTED)
+        agreed_take_event(record, AGREED_NODE_GETS_STUCK);
+    agreed_take_event(record, AGREED_IS_CANCELLED);
 }
 
 uint64_t agreed_find_wanted_height(const struct agreed_record *record)
@@ -43,13 +93,17 @@ uint64_t agreed_find_wanted_height(const struct agreed_record *record)
 
 /* --- which height the node has --- */
 
+bool agreed_is_setting_unread(const struct agreed_record *record)
+{
+    return record->setting == SETTING_IS_EDITED || record->setting == SETTING_IS_OVERRULED;
+}
+
 void agreed_note_edit(struct agreed_record *record, uint64_t height, int pid)
 {
-    if (!record->is_stale)
+    if (!agreed_is_setting_unread(record))
         record->pid = pid;
     record->written = height;
-    record->is_stale = true;
-    record->has_restarted = record->is_overruled = false;
+    agreed_take_event(record, AGREED_FILE_IS_EDITED);
 }
 
 void agreed_note_start(struct agreed_record *record)
@@ -57,17 +111,16 @@ void agreed_note_start(struct agreed_record *record)
     if (record->loaded != record->written)
         record->proof = PROOF_NONE;
     record->loaded = record->written;
-    record->has_restarted = true;
-    record->is_stale = record->is_stuck = false;
+    agreed_take_event(record, AGREED_FILE_IS_LOADED);
 }
 
 void agreed_note_report(struct agreed_record *record, uint64_t height, int pid)
 {
     bool differs = height != record->written;
-    record->is_overruled = differs && (record->is_overruled || record->has_restarted);
-    record->has_restarted = false;
-    record->is_stuck &= height > 0;
-    record->is_stale = differs;
+    agreed_take_event(record,
+                      differs ? AGREED_OTHER_HEIGHT_IS_REPORTED : AGREED_HEIGHT_IS_REPORTED);
+    if (height == 0)
+        agreed_take_event(record, AGREED_NODE_RUNS);
     record->pid = differs ? pid : 0;
     record->loaded = height;
     record->proof = PROOF_QUERY;
@@ -75,15 +128,16 @@ void agreed_note_report(struct agreed_record *record, uint64_t height, int pid)
 
 void agreed_note_no_report(struct agreed_record *record)
 {
-    if (record->has_restarted)
+    if (record->setting == SETTING_IS_LOADING)
         record->proof = PROOF_START;
-    record->has_restarted = false;
+    agreed_take_event(record, AGREED_NO_HEIGHT_IS_REPORTED);
 }
 
 bool agreed_owes_restart(const struct agreed_record *record, int pid)
 {
     bool is_same_process = pid != 0 && pid == record->pid;
-    return record->loaded != record->written || (record->is_stale && !is_same_process);
+    return record->loaded != record->written ||
+           (agreed_is_setting_unread(record) && !is_same_process);
 }
 
 bool agreed_is_armed(const struct agreed_record *record)
@@ -164,24 +218,25 @@ void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *
         telling.signed_to = 0;
     uint64_t wanted = agreed_find_wanted_height(record);
     if (record->stage == AGREED_PLANNED && has_halted_at(record, sight, wanted)) {
-        record->stage = AGREED_HALTED;
+        agreed_take_event(record, AGREED_NODE_HALTS);
         record->loaded = wanted;
-        record->is_stuck = false;
     } else if (record->stage == AGREED_PLANNED && has_run_past(record, sight)) {
-        record->stage = AGREED_MISSED;
+        agreed_take_event(record, AGREED_NODE_RUNS_PAST);
     } else if (record->stage == AGREED_HALTED && sight->answers && sight->applied + 1 < wanted) {
-        record->stage = AGREED_PLANNED; /* someone has started it on older data */
+        agreed_take_event(record, AGREED_DATA_ARE_OLDER);
     } else if (record->stage != AGREED_INSTALLED && record->loaded != wanted &&
                has_halted_at(record, sight, record->loaded)) {
-        record->is_stuck = true; /* no turn came in time to move or cancel the height */
+        /* No turn came in time to move or cancel the height. */
+        agreed_take_event(record, AGREED_NODE_GETS_STUCK);
     }
     if (sight->answers && record->written == 0 && sight->applied > record->plan.height)
         /* it has not halted, so no one has restarted it with the height */
-        record->is_stale = false;
+        agreed_take_event(record, AGREED_EDIT_IS_PAST);
     if (sight->answers && record->loaded > 0 && sight->applied > record->loaded) {
         /* Started beyond its halt height, it takes no block. Otherwise it never had that height. */
-        record->is_stuck = sight->logged == record->loaded;
-        if (!record->is_stuck && record->proof != PROOF_QUERY)
+        const bool is_stuck = sight->logged == record->loaded;
+        agreed_take_event(record, is_stuck ? AGREED_NODE_GETS_STUCK : AGREED_NODE_RUNS);
+        if (!is_stuck && record->proof != PROOF_QUERY)
             record->loaded = 0;
     }
 }

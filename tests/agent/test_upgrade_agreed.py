@@ -109,6 +109,16 @@ class Case(unittest.TestCase):
             0.3,
         )
 
+    def wait_problem(self, code: str) -> None:
+        poll(
+            lambda: any(
+                one["code"] == code for one in self.world.status(self.node).get("concerns", [])
+            ),
+            code,
+            PATIENCE_S,
+            0.3,
+        )
+
     def wait_working(self) -> None:
         since = self.world.head()
         if self.node == SENTRY:
@@ -406,6 +416,19 @@ class Sentry(Case):
         self.agent.start()
         self.assert_upgraded(height, height)
 
+    def test_a_deleted_log_does_not_take_the_old_version_past_the_height(self) -> None:
+        self.begin("dcl", node=SENTRY)
+        height = self.world.head() + 80
+        self.prepare(height)
+        self.wait_turn_after_arming()
+        self.agent.kill()
+        poll(lambda: not self.net.pid(SENTRY), "the node has exited", PATIENCE_S, 0.3)
+        (self.agent.dir / "node.log").unlink()
+        self.agent.start()
+        self.wait_problem("arming-blocked")
+        self.assertEqual(self.type("upgrade go").returncode, 0)
+        self.assert_upgraded(height, height)
+
     def test_the_next_agent_does_not_restart_a_sentry_that_has_halted_without_a_word(self) -> None:
         self.begin("dcl", "-sdk-0.47", SENTRY)
         settings, binary, starts = (
@@ -429,19 +452,10 @@ class Sentry(Case):
         starts.unlink()
         self.agent.start()
         poll(lambda: self.type("unpause").returncode == 0, "the maintenance ends", PATIENCE_S, 0.3)
-        self.wait_concern("log_level hides")
+        self.wait_problem("node-maybe-halted")
         self.agent.kill()
         self.agent.start()
-        self.wait_concern("log_level hides")
-        poll(
-            lambda: any(
-                "step done: start" in line or "step failed: start" in line
-                for line in self.agent.lines()
-            ),
-            "the turn has repeated its start",
-            PATIENCE_S,
-            0.3,
-        )
+        self.wait_problem("arming-blocked")
         self.assertEqual(starts.read_text(), "\n", self.agent.log())
         self.assertEqual(self.type("upgrade go").returncode, 0)
         self.wait_state("gone")

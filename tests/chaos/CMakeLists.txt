@@ -28,7 +28,7 @@ stagger_script(chaos_twice long 600)
 stagger_script(chaos_quiet run 600)
 stagger_script(chaos_table_few run 600)
 
-foreach(name IN ITEMS network mended mended_networks outlook count pool rehearsal mishaps signer slow boots stops unpause catching_up idle pace troubles handover dry_runs kills as_released updates updated_return table halts)
+foreach(name IN ITEMS network mended mended_networks outlook count pool rehearsal mishaps signer slow boots heights stops unpause catching_up idle pace troubles handover dry_runs kills as_released updates updated_return table halts)
     stagger_script(chaos_${name} long 1800 PROPERTIES ${stories})
 endforeach()
 

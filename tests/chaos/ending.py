@@ -130,15 +130,20 @@ async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
     await host.start_agent()
 
 
-def has_halted_unseen(host: Host, status: dict[str, Any] | None) -> bool:
-    """Returns whether the agent asks if the node has halted at the agreed height, and its log would
-    tell him that it has."""
-    plan = ((status or {}).get("upgrade") or {}).get("agreed") or {}
+def is_asked_about_halt(status: dict[str, Any] | None) -> bool:
+    return any(
+        concern.get("code") in ("arming-blocked", "node-maybe-halted")
+        and "stagger upgrade go" in list_commands(concern)
+        for concern in (status or {}).get("concerns", [])
+    )
+
+
+async def tell_about_halt(host: Host) -> None:
+    """UPGRADE.md, "An announced height": he finds out whether the node has halted there."""
     mark = host.disks.read_marks()["application.db"]
-    return bool(
-        "`stagger upgrade go`" in plan.get("text", "")
-        and mark
-        and mark.height >= plan["height"] - (host.history.sdk == "0.50.10")
+    last_block = host.network.upgrade_height - (host.history.sdk == "0.50.10")
+    await host.type(
+        "stagger upgrade go" if mark and mark.height >= last_block else "stagger reboot"
     )
 
 
@@ -204,8 +209,8 @@ async def use_own_means(host: Host, status: dict[str, Any] | None, attempts: lis
         for concern in (status or {}).get("concerns", [])
     ):
         await force_key_back(host)
-    elif has_halted_unseen(host, status):
-        await host.type("stagger upgrade go")
+    elif is_asked_about_halt(status):
+        await tell_about_halt(host)
     elif is_upgrade_stuck_for_backup(host, status):
         await switch_backups_off(host)
     elif version_problem and attempts[-1:] != ["asked"]:

@@ -6,6 +6,7 @@ from .backup_stories import BACKUP_SEEDS, draw_backup_story
 from .boot_stories import BOOT_SEEDS, draw_boot_story
 from .catching_up_stories import CATCHING_UP_SEEDS, draw_catching_up_story
 from .handover.story import COPY_SEEDS, HANDOVER_SEEDS, draw_copy_story, draw_hand_over_story
+from .height_stories import HEIGHT_SEEDS, draw_height_story
 from .hidden_stories import HIDDEN_SEEDS, draw_hidden_story
 from .idle_stories import IDLE_SEEDS, draw_idle_story
 from .networks.count import COUNT_SEEDS, draw_count_story
@@ -94,6 +95,8 @@ def draw_any_story(seed: int) -> Story:
         return draw_stop_story(seed)
     if seed in BACKUP_SEEDS:
         return draw_backup_story(seed)
+    if seed in HEIGHT_SEEDS:
+        return draw_height_story(seed)
     if seed in BOOT_SEEDS:
         return draw_boot_story(seed)
     if seed in SPARE_STORIES:

@@ -14,6 +14,7 @@ from typing import Any
 
 from . import (
     catching_up,
+    height_steps,
     idle_steps,
     mishaps,
     pace_steps,
@@ -561,6 +562,14 @@ STEPS = {
             "prepared": (True, True, True, True, False),
             "halt_s": (0, 0, 45, 200),
         },
+    ),
+    "delete the node's log": StepKind(height_steps.delete_log, 0),
+    "hide the halt": StepKind(height_steps.hide_halt, 0, is_awaited=True),
+    "lose the node for long": StepKind(
+        height_steps.lose_node_for_long, 0, {"has_witness": (False, True)}, is_awaited=True
+    ),
+    "cut the power early": StepKind(
+        height_steps.cut_power_early, 0, {"seconds": (90,)}, is_awaited=True
     ),
     "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
     "restart the node now": StepKind(

@@ -140,7 +140,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the clock is set forward by wrappin
         target_link_options(test_boot_bar PRIVATE "-Wl,--wrap=${name}")
     endforeach()
     stagger_test(test_agreed_agent SOURCES test_agreed_agent.c told_node.c LIBS stagger_node)
-    foreach(name IN ITEMS keeper_get_facts node_height_estimate_head node_log_is_reading rpc_call runtime_can_switch runtime_check_keeps_data runtime_falls runtime_has_exited
+    foreach(name IN ITEMS keeper_get_facts node_height_estimate_head agent_block_ms rpc_call runtime_can_switch runtime_check_keeps_data runtime_falls runtime_has_exited
             runtime_health runtime_installed runtime_pid runtime_sees_node runtime_traits runtime_version zclock_mono)
         target_link_options(test_agreed_agent PRIVATE "-Wl,--wrap=${name}")
     endforeach()

@@ -273,6 +273,10 @@ struct agreed_summary agreed_summarize(const struct agent *agent)
     return (struct agreed_summary){.record = &no_plan, .trouble = "", .refusal = ""};
 }
 
+void agreed_deny_halt(struct agent *)
+{
+}
+
 void agreed_note_turn_refusal(struct agent *agent, const char *text)
 {
     (void)agent, (void)text;

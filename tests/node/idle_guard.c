@@ -156,6 +156,14 @@ void agreed_take_start_answer(struct agent *a, enum start_answer answer, struct 
     (void)a, (void)answer, (void)why;
 }
 
+void agreed_note_launch(struct agent *)
+{
+}
+
+void agreed_note_stop(struct agent *)
+{
+}
+
 bool guard_is_new_version_silent(const struct agent *a)
 {
     (void)a;

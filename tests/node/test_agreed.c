@@ -67,13 +67,13 @@ static void test_armed_only_with_proof(void **state)
 
     record = make_written(SDK_STAYS);
     agreed_note_report(&record, 0, PID);
-    assert_false(record.is_overruled);
+    assert_int_equal(record.setting, SETTING_IS_EDITED);
     agreed_note_start(&record);
     agreed_note_report(&record, 0, PID + 1);
-    assert_true(record.is_overruled);
+    assert_int_equal(record.setting, SETTING_IS_OVERRULED);
     assert_false(agreed_is_armed(&record));
     agreed_note_report(&record, H, PID + 2);
-    assert_true(agreed_is_armed(&record) && !record.is_overruled);
+    assert_true(agreed_is_armed(&record) && record.setting == SETTING_IS_READ);
 }
 
 static void test_cancelling_owes_a_restart_unless_the_process_is_the_same(void **state)
@@ -91,7 +91,7 @@ static void test_cancelling_owes_a_restart_unless_the_process_is_the_same(void *
     agreed_note_edit(&record, 0, PID);
     assert_true(agreed_is_armed(&record) && agreed_owes_restart(&record, PID));
     agreed_judge_node(&record, &(struct agreed_sight){.is_down = true, .signed_to = H});
-    assert_true(record.is_stuck);
+    assert_int_equal(record.run, RUN_STUCK);
 }
 
 static void test_a_node_that_answers_has_halted_only_where_it_cannot_continue(void **state)
@@ -139,13 +139,43 @@ static void test_the_record_is_read_as_it_was_saved(void **state)
     struct fault fault;
     (void)state;
     strcpy(record.policy, "on-failure:3");
+    record.run = RUN_CLEARED;
+    record.cleared_ns = INT64_C(1) << 61;
+    record.last = (struct announced_block){H - 50, INT64_C(1) << 41, 6000};
     assert_true(agreed_record_save(home, &record, &fault));
     assert_true(agreed_record_load(home, &read, &fault));
     assert_true(agreed_record_equals(&record, &read));
+    assert_true(read.run == RUN_CLEARED && read.last.busy_ms == 6000);
     assert_true(file_save(home, "agreed.json", "{", 1, &fault));
     assert_false(agreed_record_load(home, &read, &fault));
     assert_true(agreed_record_save(home, &read, &fault));
     assert_true(agreed_record_load(home, &read, &fault) && read.stage == AGREED_NONE);
+}
+
+/* Reads a record of 0.9.0 with these further keys. */
+static struct agreed_record load_flags(const char *keys)
+{
+    struct agreed_record record;
+    struct fault fault;
+    char text[300];
+    snprintf(text, sizeof text,
+             "{\"version\":1,\"name\":\"v2\",\"height\":100,\"stage\":\"planned\",%s}", keys);
+    assert_true(file_save(home, "agreed.json", text, strlen(text), &fault));
+    assert_true(agreed_record_load(home, &record, &fault));
+    assert_true(file_remove(home, "agreed.json"));
+    return record;
+}
+
+static void test_the_flags_of_earlier_releases_become_stages(void **)
+{
+    assert_int_equal(load_flags("\"is_stale\":false").setting, SETTING_IS_READ);
+    assert_int_equal(load_flags("\"is_stale\":true").setting, SETTING_IS_EDITED);
+    assert_int_equal(load_flags("\"has_restarted\":true").setting, SETTING_IS_LOADING);
+    assert_int_equal(load_flags("\"is_stale\":true,\"is_overruled\":true").setting,
+                     SETTING_IS_OVERRULED);
+    assert_int_equal(load_flags("\"has_exited\":true,\"loaded\":100").run, RUN_OPEN);
+    assert_int_equal(load_flags("\"is_stuck\":true,\"loaded\":90").run, RUN_STUCK);
+    assert_int_equal(load_flags("\"is_stuck\":true,\"loaded\":100").run, RUN_HELD);
 }
 
 static void assert_edit(const char *before, uint64_t found, const char *after)
@@ -227,6 +257,7 @@ int main(void)
         cmocka_unit_test(test_a_node_that_answers_has_halted_only_where_it_cannot_continue),
         cmocka_unit_test(test_a_node_that_is_down_has_halted_only_at_the_height),
         cmocka_unit_test(test_the_record_is_read_as_it_was_saved),
+        cmocka_unit_test(test_the_flags_of_earlier_releases_become_stages),
         cmocka_unit_test(test_only_the_value_in_app_toml_changes),
         cmocka_unit_test(test_the_line_of_a_halt_is_read_in_each_format),
         cmocka_unit_test(test_answers_of_each_sdk_are_told_apart)};

@@ -1,5 +1,6 @@
 /* Tests what the agent concludes for an upgrade at a height from a node, a supervisor and a clock
  * that are fakes. The node's home and the agent's folder are real. */
+#include <errno.h>
 #include <ftw.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,6 +19,8 @@
 #include "tests/node/told_node.h"
 
 #define HEIGHT 500
+#define BLOCK_MS 5000
+#define HOUR_MS 3600000
 #define FOLDER "agreed-agent-XXXXXX"
 #define V2 "home/cosmovisor/upgrades/v2/bin/"
 
@@ -37,7 +40,7 @@ static struct {
     bool has_exited;
     struct keeper_facts keeper;
     uint64_t head;
-    bool is_log_busy; /* as a journal is, while journalctl runs */
+    int64_t block_ms;
 } world;
 
 static char folder[sizeof FOLDER], before[PATH_MAX];
@@ -58,7 +61,7 @@ STAND_IN(const struct runtime_driver *, runtime_traits, runtime_driver(settings)
 STAND_IN(const char *, runtime_installed, "", ANY)
 STAND_IN(const char *, runtime_version, "", ANY)
 STAND_IN(const struct keeper_facts *, keeper_get_facts, &world.keeper, ANY)
-STAND_IN(bool, node_log_is_reading, world.is_log_busy, ANY)
+STAND_IN(int64_t, agent_block_ms, world.block_ms, ANY)
 STAND_IN(uint64_t, node_height_estimate_head, world.head, ANY)
 
 uint64_t __wrap_rpc_call(struct rpc *rpc, const char *method, json_t *params, uint32_t endpoint,
@@ -212,6 +215,7 @@ static void a_container_that_has_crashed_unseen_is_restarted(void **state)
 {
     (void)state;
     arm_node();
+    record->last = (struct announced_block){HEIGHT - 300, agent_now().ms, BLOCK_MS};
     snprintf(record->policy, sizeof record->policy, "always");
     world.keeper.has_crashed = true;
     show_process(RUNTIME_DOWN, true);
@@ -257,174 +261,165 @@ static enum start_answer ask_gate(void)
     return answer;
 }
 
-/* Ends an armed node near its height, while its log cannot be searched yet. */
-static void exit_before_log_is_read(const char *last_line)
+/* Lets an armed node answer 300 blocks below the height, with a block of this age. */
+static void answer_far_below(int64_t age_ms)
 {
     arm_node();
-    answer_with(HEIGHT - 50);
+    world.block_ms = BLOCK_MS;
+    world.block_time.ms = agent_now().ms - age_ms;
+    show_process(RUNTIME_UP, false);
+    answer_with(HEIGHT - 300);
     poll_after(100);
-    world.now_ms += 500;
-    world.is_log_busy = true;
-    write_file("node.log", last_line);
-    show_process(RUNTIME_DOWN, true);
-    agent->node.step = STEP_START;
-    assert_int_equal(ask_gate(), START_NOT_BEFORE_LOG);
-    assert_int_equal(ask_gate(), START_NOT_BEFORE_LOG);
-    world.is_log_busy = false;
 }
 
-static void a_start_waits_for_the_log_that_shows_the_halt(void **state)
+/* Replaces the agent by one that knows only what is stored, and finds the node down. */
+static void restart_agent(void)
 {
-    (void)state;
-    exit_before_log_is_read("INF halting node per configuration height=500 time=0\n");
-    assert_int_equal(ask_gate(), START_NOT_AT_HALT_HEIGHT);
-}
-
-static void a_start_waits_only_once_for_a_log_without_a_halt(void **state)
-{
-    (void)state;
-    exit_before_log_is_read("panic: out of memory\n");
-    assert_int_equal(ask_gate(), START_NOW);
-    world.is_log_busy = true;
-    assert_int_equal(ask_gate(), START_NOW); /* one start asks before and after its hooks */
-}
-
-static void a_log_that_cannot_be_read_does_not_rule_a_halt_out(void **state)
-{
-    (void)state;
-    exit_before_log_is_read("");
-    world.head = HEIGHT;
-    assert_int_equal(unlink("node.log"), 0);
-    assert_int_equal(ask_gate(), START_NOT_AT_HALT_HEIGHT);
-    write_file("node.log", "panic: out of memory\n");
-    assert_int_equal(ask_gate(), START_NOW);
-}
-
-/* Returns the gate's answer for a child without node.log, once the chain is at the height. */
-static enum start_answer ask_after_clean_up(enum coord_state turn, uint64_t exits)
-{
-    static const char driver[] = "[runtime]\ndriver = process\n";
-    struct fault fault;
-    if (!settings_read_text(settings, "test", driver, strlen(driver), &fault))
-        fail_msg("%s", fault.text);
-    arm_node();
-    answer_with(HEIGHT - 50);
-    poll_after(100);
-    world.now_ms += 500;
-    world.head = HEIGHT;
+    agreed_close(agent);
+    agent->vitals = (struct vitals){};
+    agent->guard.signing.was_stopped = false;
+    world.block_ms = 0;
+    agreed_open(agent);
+    record = &agent->upgrade->agreed->record;
     show_process(RUNTIME_DOWN, false);
-    agent->vitals.exits.count = exits;
-    agent->turn.started = true;
-    agent->core.memory.state = turn;
-    agent->core.memory.step = STEP_START; /* the core also starts a node between its turns */
-    agent->node.step = STEP_START;
-    return ask_gate();
 }
 
-static void a_removed_log_does_not_hold_a_node_that_was_stopped(void **state)
+static void stop_node(void)
 {
-    (void)state;
-    assert_int_equal(ask_after_clean_up(COORD_SYNCING, 0), START_NOW);
+    show_process(RUNTIME_DOWN, false);
+    agent->guard.signing.was_stopped = true;
+    agreed_note_stop(agent);
 }
 
-static void a_removed_log_holds_a_node_that_has_exited(void **state)
+static void write_data(int64_t at_s)
 {
-    (void)state;
-    assert_int_equal(ask_after_clean_up(COORD_OFFLINE, 1), START_NOT_AT_HALT_HEIGHT);
+    assert_true(mkdir("home/data/blockstore.db", 0700) == 0 || errno == EEXIST);
+    assert_int_equal(utimes("home/data/blockstore.db", (struct timeval[2]){{at_s, 0}, {at_s, 0}}),
+                     0);
 }
 
-/* An agent that has just started has not seen why its node is down. */
-static void a_removed_log_holds_a_node_that_no_turn_has_stopped(void **state)
+static void a_log_without_the_halt_is_no_evidence(void **)
 {
-    (void)state;
-    assert_int_equal(ask_after_clean_up(COORD_DONE, 0), START_NOT_AT_HALT_HEIGHT);
+    answer_far_below(HOUR_MS);
+    write_file("node.log", "panic: out of memory\n");
+    show_process(RUNTIME_DOWN, true);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+    assert_true(agent->node.agreed.is_start_unsafe);
+    assert_int_equal(unlink("node.log"), 0);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
     json_auto_t *refusal = upgrade_refusal(agent, "go"); /* which the gate advises */
     assert_null(refusal);
+    world.head = HEIGHT;
+    write_file("node.log", "INF halting node per configuration height=500 time=0\n");
+    poll_after(1000);
+    assert_int_equal(record->stage, AGREED_HALTED);
 }
 
-/* That is so while the Docker Engine has not answered after a boot. */
-static void go_is_refused_while_the_driver_cannot_tell_that_the_node_is_down(void **state)
+static void the_date_of_the_last_block_outlasts_a_power_cut(void **)
 {
-    (void)state;
-    (void)ask_after_clean_up(COORD_DONE, 0);
-    show_process(RUNTIME_UNKNOWN, false);
+    answer_far_below(0);
+    restart_agent();
+    assert_int_equal(agreed_judge_start(agent).reason, ANNOUNCED_OUT_OF_REACH);
+    assert_int_equal(ask_gate(), START_NOW);
+}
+
+static void the_agents_stop_outlasts_the_agent(void **)
+{
+    write_data(1000);
+    answer_far_below(HOUR_MS);
+    stop_node();
+    restart_agent();
+    assert_int_equal(ask_gate(), START_NOW);
+}
+
+static void a_stop_says_nothing_of_data_that_changed_without_an_agent(void **)
+{
+    write_data(1000);
+    answer_far_below(HOUR_MS);
+    stop_node();
+    world.now_ms += 1000;
+    write_data(2000);
+    agreed_poll(agent, false); /* as in a maintenance */
+    assert_int_equal(agreed_judge_start(agent).reason, ANNOUNCED_WAS_CLEARED);
+    write_data(3000);
+    restart_agent();
+    agreed_poll(agent, false);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+}
+
+static void a_stop_says_nothing_of_a_later_run(void **)
+{
+    answer_far_below(HOUR_MS);
+    stop_node();
+    agent->guard.signing.was_stopped = false;
+    show_process(RUNTIME_UP, false);
+    poll_after(1000);
+    show_process(RUNTIME_DOWN, true);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+}
+
+static void the_operators_word_counts_for_one_start(void **)
+{
+    answer_far_below(HOUR_MS);
+    show_process(RUNTIME_DOWN, true);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+    agreed_deny_halt(agent);
+    assert_int_equal(ask_gate(), START_NOW);
+    assert_int_equal(ask_gate(), START_NOW); /* one start asks before and after its hooks */
+    agreed_note_launch(agent);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+}
+
+static void the_start_that_arms_the_node_needs_no_evidence(void **)
+{
+    arm_node();
+    record->loaded = 0;
+    show_process(RUNTIME_DOWN, false);
+    assert_int_equal(ask_gate(), START_NOW);
+    assert_int_equal(record->loaded, HEIGHT);
+    assert_int_equal(ask_gate(), START_NOW);
+}
+
+static void hear_witness(uint64_t height)
+{
+    world.now_ms += 1000;
+    tell_event(agent, (struct vitals_event){.kind = VITALS_REPORT,
+                                            .report = {VITALS_OTHERS, height, 1, false}});
+    poll_after(0);
+}
+
+static void a_refused_start_follows_when_a_witness_takes_a_block(void **)
+{
+    answer_far_below(HOUR_MS);
+    hear_witness(HEIGHT - 101);
+    show_process(RUNTIME_DOWN, true);
+    assert_int_equal(ask_gate(), START_NOT_IF_HALTED_UNSEEN);
+    hear_witness(HEIGHT - 100); /* it can have taken that before the node went down */
+    hear_witness(HEIGHT - 100);
+    assert_false(agreed_needs_restart(agent));
+    hear_witness(HEIGHT - 99);
+    assert_true(agreed_needs_restart(agent));
+    assert_int_equal(ask_gate(), START_NOW);
+}
+
+static void go_is_refused_for_a_node_that_runs_or_can_start(void **)
+{
+    answer_far_below(HOUR_MS);
+    assert_false(agreed_might_have_halted(agent));
+    stop_node();
+    poll_after(60000);
     json_auto_t *refusal = upgrade_refusal(agent, "go");
     assert_non_null(refusal);
 }
 
-static void a_journal_has_to_show_again_that_it_is_open_after_an_exit(void **state)
+/* That is so while the Docker Engine has not answered after a boot. */
+static void go_is_refused_while_the_driver_cannot_tell_that_the_node_is_down(void **)
 {
-    struct node_log *log = &agent->upgrade->agreed->watch.log;
-    (void)state;
-    log->is_journal_open = true;
-    exit_before_log_is_read("");
-    (void)ask_gate();
-    assert_false(log->is_journal_open);
-    log->is_journal_open = true;
-    (void)ask_gate(); /* as after a hook */
-    assert_true(log->is_journal_open);
-}
-
-/* A driver that is about to restart the node does not call it down, so its last answer still
- * counts. */
-static void a_silent_exit_is_recorded_as_soon_as_it_is_shown(void **state)
-{
-    (void)state;
-    write_file("home/config/config.toml", "log_level = \"error\"\n");
     arm_node();
-    answer_with(HEIGHT - 5);
-    world.head = HEIGHT + 5;
-    show_process(RUNTIME_STARTING, true);
-    poll_after(100);
-    assert_non_null(strstr(agent->upgrade->agreed->trouble.sentence, "log_level hides"));
-    assert_true(record->has_exited);
-    show_process(RUNTIME_UP, world.has_exited);
-    answer_with(HEIGHT - 4);
-    poll_after(100);
-    assert_false(record->has_exited);
-}
-
-static void after_a_silent_exit_only_a_restart_starts_the_node(void **state)
-{
-    struct start_facts facts = {.is_at_halt_height = false};
-    (void)state;
-    write_file("home/config/config.toml", "log_level = \"error\"\n");
-    arm_node();
-    show_process(RUNTIME_DOWN, true);
-    agent->node.step = STEP_START;
-    agreed_add_start_facts(agent, &facts);
-    assert_true(facts.is_at_halt_height);
-    agent->guard.signing.was_stopped = true;
-    agreed_add_start_facts(agent, &facts);
-    assert_false(facts.is_at_halt_height);
-}
-
-/* Returns whether the gate keeps the node down after it has written its data last so long after its
- * last answer. That was an hour ago, 300 blocks below the height, which the chain has passed
- * since. */
-static bool is_held_after_exit(int64_t written_after_s)
-{
-    struct start_facts facts = {.is_at_halt_height = false};
-    const struct timeval written = {.tv_sec = world.block_time.ms / 1000 + written_after_s};
-    assert_int_equal(utimes("home/data/blockstore.db", (struct timeval[2]){written, written}), 0);
-    record->has_exited = false;
-    agreed_add_start_facts(agent, &facts);
-    return facts.is_at_halt_height;
-}
-
-static void a_node_that_has_crashed_long_before_the_height_can_start(void **state)
-{
-    (void)state;
-    write_file("home/config/config.toml", "log_level = \"error\"\n");
-    assert_int_equal(mkdir("home/data/blockstore.db", 0700), 0);
-    arm_node();
-    world.block_time.ms = agent_now().ms - 3600000;
-    answer_with(HEIGHT - 300);
-    world.head = HEIGHT + 300;
-    show_process(RUNTIME_DOWN, true);
-    assert_false(is_held_after_exit(5));
-    assert_true(is_held_after_exit(3000));
-    assert_true(is_held_after_exit(-5)); /* its files do not show its writes */
+    show_process(RUNTIME_UNKNOWN, false);
+    poll_after(1000);
+    json_auto_t *refusal = upgrade_refusal(agent, "go");
+    assert_non_null(refusal);
 }
 
 static void a_node_in_sync_cannot(void **state)
@@ -541,18 +536,17 @@ int main(void)
         WITH_AGENT(only_a_real_start_arms_the_node),
         WITH_AGENT(a_container_that_has_crashed_unseen_is_restarted),
         WITH_AGENT(a_node_that_catches_up_can_halt_between_two_answers),
-        WITH_AGENT(a_start_waits_for_the_log_that_shows_the_halt),
-        WITH_AGENT(a_log_that_cannot_be_read_does_not_rule_a_halt_out),
-        WITH_AGENT(a_removed_log_does_not_hold_a_node_that_was_stopped),
-        WITH_AGENT(a_removed_log_holds_a_node_that_has_exited),
-        WITH_AGENT(a_removed_log_holds_a_node_that_no_turn_has_stopped),
+        WITH_AGENT(a_log_without_the_halt_is_no_evidence),
+        WITH_AGENT(the_date_of_the_last_block_outlasts_a_power_cut),
+        WITH_AGENT(the_agents_stop_outlasts_the_agent),
+        WITH_AGENT(a_stop_says_nothing_of_data_that_changed_without_an_agent),
+        WITH_AGENT(a_stop_says_nothing_of_a_later_run),
+        WITH_AGENT(the_operators_word_counts_for_one_start),
+        WITH_AGENT(the_start_that_arms_the_node_needs_no_evidence),
+        WITH_AGENT(a_refused_start_follows_when_a_witness_takes_a_block),
+        WITH_AGENT(go_is_refused_for_a_node_that_runs_or_can_start),
         WITH_AGENT(go_is_refused_while_the_driver_cannot_tell_that_the_node_is_down),
-        WITH_AGENT(a_journal_has_to_show_again_that_it_is_open_after_an_exit),
-        WITH_AGENT(a_start_waits_only_once_for_a_log_without_a_halt),
         WITH_AGENT(a_node_in_sync_cannot),
-        WITH_AGENT(a_node_that_has_crashed_long_before_the_height_can_start),
-        WITH_AGENT(after_a_silent_exit_only_a_restart_starts_the_node),
-        WITH_AGENT(a_silent_exit_is_recorded_as_soon_as_it_is_shown),
         WITH_AGENT(a_line_from_before_an_answer_is_no_halt),
         WITH_AGENT(a_halt_by_hand_is_taken_over),
         WITH_AGENT(a_plan_is_dropped_after_an_upgrade_by_hand),

@@ -1,5 +1,5 @@
 /* Tests that the newest lines of a unit's journal are read, in their order, from a `journalctl`
- * like that of systemd 239, and that a journal which cannot be read is noticed. */
+ * like that of systemd 239. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -24,20 +24,9 @@ static const char journalctl[] = "#!/bin/sh\n"
                                  "*) seq 1000 ;;\n"
                                  "esac\n";
 
-/* This is what a user gets who is in no group with access to the journal. */
-static const char closed_journalctl[] =
-    "#!/bin/sh\n"
-    "echo No journal files were opened due to insufficient permissions. >&2\n"
-    "exit 1\n";
-
-/* This has a line only for the first search. */
-static const char quiet_journalctl[] = "#!/bin/sh\n"
-                                       "test -s \"$0.asked\" || echo 1 | tee \"$0.asked\"\n";
-
 struct reading {
     zloop_t *loop;
     long count, last;
-    bool has_failed;
 };
 
 static void on_line(void *owner, const struct node_line *line)
@@ -54,8 +43,8 @@ static void on_done(void *owner, const struct failure_line *found)
     zloop_timer(((struct reading *)owner)->loop, 1, 1, loop_end, NULL);
 }
 
-/* Searches a unit's journal that many times, with this script as `journalctl`. */
-static struct reading read_journal(const char *script, int searches)
+/* Searches a unit's journal, with this script as `journalctl`. */
+static struct reading read_journal(const char *script)
 {
     char dir[] = "/tmp/stagger-journal-XXXXXX", path[100];
     struct reading reading = {.loop = zloop_new()};
@@ -75,14 +64,10 @@ static struct reading read_journal(const char *script, int searches)
                            .owner = &reading,
                            .done = on_done,
                            .line = on_line};
-    for (int i = 0; i < searches; i++) {
-        node_log_read(&log, node_log_find_end(&log));
-        assert_non_null(log.errand);
-        zloop_start(reading.loop);
-        reading.has_failed = log.has_failed;
-        node_log_close(&log);
-    }
-    (void)file_remove(dir, "journalctl.asked");
+    node_log_read(&log, node_log_find_end(&log));
+    assert_non_null(log.errand);
+    zloop_start(reading.loop);
+    node_log_close(&log);
     zloop_destroy(&reading.loop);
     settings_destroy(&settings);
     assert_true(file_remove(dir, "journalctl") && file_remove(dir, "journalctl.log"));
@@ -93,32 +78,13 @@ static struct reading read_journal(const char *script, int searches)
 static void the_newest_lines_are_read(void **state)
 {
     (void)state;
-    const struct reading reading = read_journal(journalctl, 1);
+    const struct reading reading = read_journal(journalctl);
     assert_int_equal(reading.count, 1000);
     assert_int_equal(reading.last, 3000);
-    assert_false(reading.has_failed);
-}
-
-static void a_closed_journal_counts_as_unread(void **state)
-{
-    (void)state;
-    const struct reading reading = read_journal(closed_journalctl, 2);
-    assert_int_equal(reading.count, 0);
-    assert_true(reading.has_failed);
-}
-
-static void a_quiet_journal_counts_as_read(void **state)
-{
-    (void)state;
-    const struct reading reading = read_journal(quiet_journalctl, 2);
-    assert_int_equal(reading.count, 1);
-    assert_false(reading.has_failed);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_newest_lines_are_read),
-                                       cmocka_unit_test(a_closed_journal_counts_as_unread),
-                                       cmocka_unit_test(a_quiet_journal_counts_as_read)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_newest_lines_are_read)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

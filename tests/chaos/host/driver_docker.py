@@ -22,6 +22,7 @@ from .supervisor import GRACE_S, Driver, Service
 IMAGES = Path("/var/lib/docker/images")
 NAME = "node"
 RESTART_S = 3
+LOST_STATUS = 255  # of a container that the Engine finds dead at its own start
 Answer = tuple[int, Any]  # the HTTP status, and JSON or bytes
 
 
@@ -54,6 +55,7 @@ class Container:
             self, "start" if self.service.process and self.service.wanted else "die"
         )
         self.starts_with_host = False
+        self.has_lost_power = False
         self.set_policy(self.host_config["RestartPolicy"])
 
     def spawn(self, by: Actor) -> Process:
@@ -224,10 +226,13 @@ class DockerDriver(Driver):
     def power_off(self) -> None:
         for container in self.containers:
             container.starts_with_host = container.would_start_at_boot()
+            container.has_lost_power = bool(container.service.process)
             container.service.give_up()
 
     def boot(self) -> None:
         for container in self.containers:
+            if container.has_lost_power:
+                container.service.exit_status = LOST_STATUS
             if container.starts_with_host:
                 container.service.start(Actor.SUPERVISOR)
 

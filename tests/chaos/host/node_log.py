@@ -25,6 +25,12 @@ class NodeLog:
             with self.file.open("a") as file:
                 file.write(f"{line.rstrip()}\n")
 
+    def delete(self) -> None:
+        self.lines.clear()
+        self.times.clear()
+        if self.file:
+            self.file.unlink(missing_ok=True)
+
     def list_lines(self, since: float = 0) -> list[str]:
         """Returns the lines from that Unix time on."""
         return self.lines[bisect.bisect_left(self.times, since) :]
