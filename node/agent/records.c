@@ -8,6 +8,7 @@
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/journal/journal.h"
+#include "node/upgrade/agreed_record.h"
 
 static enum records_work judge_work(const struct journal_found *found, enum life_stage stage,
                                     bool has_maintenance)
@@ -26,6 +27,14 @@ static enum records_work judge_work(const struct journal_found *found, enum life
     return is_queued ? RECORDS_QUEUED : RECORDS_NO_WORK;
 }
 
+/* Returns whether the node has halted at an announced height, or is kept down since it might have. */
+static bool is_held_at_announced_height(const char *dir)
+{
+    struct agreed_record record;
+    return agreed_record_load(dir, &record, nullptr) &&
+           (record.stage == AGREED_HALTED || record.run == RUN_HELD);
+}
+
 static void read_agents_folder(const char *dir, struct records *records)
 {
     RIGHTS_OF_AGENT(dir);
@@ -35,6 +44,9 @@ static void read_agents_folder(const char *dir, struct records *records)
     bool has_maintenance = json_is_object(json_object_get(owner, "maintenance"));
     journal_peek(dir, &found);
     records->work = judge_work(&found, stage, has_maintenance);
+    records->start.might_have_halted = is_held_at_announced_height(dir);
+    if (records->start.might_have_halted)
+        records->work = RECORDS_HALT;
     records->start.is_in_maintenance = has_maintenance || coord_in_maintenance(&found.memory);
     records->start.is_change_unfinished = stage == LIFE_RETURNING;
     /* Each of the two has the maintenance, so one that can be read is enough. */
