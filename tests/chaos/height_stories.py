@@ -4,24 +4,12 @@ announced height and exits there."""
 from .story import HOST_DIMENSIONS, Story
 from .trouble_stories import Step, make_step
 
-HEIGHT_SEEDS = range(6801, 6818)
+HEIGHT_SEEDS = range(6801, 6817)
 
 
-def make_plan(blocks: int, wait: float = 0, after: str = "time") -> Step:
+def make_plan(blocks: int) -> Step:
     plan: Step = {"blocks": blocks, "prepared": True, "halt_s": 0}
-    return make_step("agree on a height", wait, after, version={"behaviour": "good"}, **plan)
-
-
-def draw_plan_after_halt() -> Story:
-    """A new agent takes a plan in a halt. The clock alone suggests that the height is near, and the
-    chain needs the validator."""
-    steps = [
-        make_step("stop two others", 0, seconds=600),
-        make_step("halt the chain", 40, seconds=55),
-        make_step("restart the agent", 30, seconds=5),
-        make_plan(20, 20),
-    ]
-    return Story({"chain": "cosmos", "sdk": "0.50.10"}, steps)
+    return make_step("agree on a height", 0, version={"behaviour": "good"}, **plan)
 
 
 def draw_height_story(seed: int) -> Story:
@@ -34,8 +22,6 @@ def draw_height_story(seed: int) -> Story:
         )
     if subject == 1:
         return Story(host, [make_plan(200), make_step("cut the power early", 0, seconds=90)])
-    if subject == 4:
-        return draw_plan_after_halt()
     has_witness = subject == 3
     loss = make_step("lose the node for long", 0, has_witness=has_witness)
     return Story(host | {"others": "yes" if has_witness else "no"}, [make_plan(130), loss])

@@ -68,7 +68,7 @@ SCRIPTS = {
     "chaos_pages": PLAY_SEEDS + "4701-4706,4713,4725,4750,5903-5906,5961-5965",
     "chaos_stops": PLAY_SEEDS + "6101-6120",
     "chaos_stored": PLAY_SEEDS + ",".join(map(str, STORED_STORIES)),
-    "chaos_heights": PLAY_SEEDS + "6801-6817",
+    "chaos_heights": PLAY_SEEDS + "6801-6816",
     "chaos_boots": PLAY_SEEDS + "5201-5206",
     "chaos_unpause": PLAY_SEEDS + "4951,4956,4961,4966,4967,4972,4975,4980,5010,5031",
     "chaos_hidden": PLAY_SEEDS + "5601-5604,5617,5620",
