@@ -358,6 +358,8 @@ const struct concern *reported_find_repeat(const struct reported_list *list,
 {
     const struct concern *own = find_own_outage(reported, all);
     *receivers = reported->sent_to;
+    if (own)
+        *receivers &= ~reported_list_covered_receivers(list, own);
     if (own || !reported->is_outage)
         return own;
     for (const struct reported_concern *one = list->entries; one < list->entries + list->count;

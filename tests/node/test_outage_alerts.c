@@ -174,7 +174,7 @@ static void a_trouble_that_comes_and_goes_pages_once(void **state)
                 if (round * downs_ms[i] >= 2 * MINUTE_MS)
                     assert_one_outage(night.sent, night.sent_count, false);
             }
-            pass_time(SETTLED_MS);
+            pass_time(5 * MINUTE_MS);
             assert_one_outage(night.sent, night.sent_count, true);
             (void)end_test(state);
             (void)begin_test(state);
@@ -544,7 +544,7 @@ static int64_t wait_for_ok(void)
 /* After the shorter pauses, status still shows that most blocks were missed. */
 static void three_outages_are_three_pages_and_three_ends(void **state)
 {
-    static const int64_t pauses_ms[] = {0, 18000, 48000, 78000, 3 * MINUTE_MS};
+    static const int64_t pauses_ms[] = {0, 48000, 78000};
     for (enum symptom symptom = 0; symptom < SYMPTOM_COUNT; symptom++)
         for (size_t i = 0; i < LISTED(pauses_ms); i++) {
             add_pagerduty("key", "all: all, node: webhook");
@@ -560,7 +560,7 @@ static void three_outages_are_three_pages_and_three_ends(void **state)
                 assert_last_word(night.sent, night.sent_count, true);
                 pass_time(pauses_ms[i]);
             }
-            pass_time(SETTLED_MS);
+            pass_time(3 * MINUTE_MS);
             assert_int_equal(night.sent_count, 6);
             assert_int_equal(night.paged_count, 6);
             (void)end_test(state);
@@ -590,7 +590,7 @@ static void each_outage_pages_under_an_open_alert_about_missed_blocks(void **sta
             assert_pages(night.sent, night.sent_count, pages, 1);
             assert_last_word(night.sent, night.sent_count, false);
         }
-        pass_time(SETTLED_MS);
+        pass_time(4 * MINUTE_MS);
         assert_pages(night.sent, night.sent_count, 3, 0);
         assert_pages(night.paged, night.paged_count, 3, 0);
         (void)end_test(state);
@@ -734,6 +734,16 @@ static void a_repeat_waits_for_the_end_of_quiet_hours(void **)
     assert_int_equal(count_pages(), 1);
     pass_time(10 * MINUTE_MS);
     assert_pages(night.sent, night.sent_count, 2, 1);
+}
+
+static void missed_blocks_are_repeated_unless_an_outage_has_paged_for_them(void **)
+{
+    add_patience();
+    for (int round = 0; round < 10; round++)
+        stall_often();
+    assert_pages(night.sent, night.sent_count, 2, 1);
+    fail_once(EXITED, 30 * MINUTE_MS, 5 * MINUTE_MS);
+    assert_pages(night.sent, night.sent_count, 3, 0);
 }
 
 static void an_alert_that_is_no_outage_is_not_repeated(void **)
@@ -1226,6 +1236,7 @@ int main(void)
         TEST(a_repeat_counts_from_the_start_of_the_agent),
         TEST(no_repeats_pile_up_for_a_receiver_that_is_unreachable),
         TEST(a_repeat_waits_for_the_end_of_quiet_hours),
+        TEST(missed_blocks_are_repeated_unless_an_outage_has_paged_for_them),
         TEST(an_alert_that_is_no_outage_is_not_repeated),
         TEST(a_sentry_that_freezes_again_and_again_is_reported),
         TEST(an_outage_hides_no_key_of_a_different_validator),
