@@ -58,6 +58,7 @@ def boot_host(image, request):
     add_pager(host)
     is_taken_over = request.param == "process"
     host.shell("stagger setup --start --yes" if is_taken_over else "systemctl enable --now stagger")
+    host.await_signatures()
     host.await_verdict("OK", PATIENCE_S)
     yield host
     print(image.ask("sh", "-c", f"cat {NEWS}; stagger status").stdout)
@@ -66,7 +67,8 @@ def boot_host(image, request):
 
 def read_news(host):
     """Returns the level, the state and the alert's id of each message."""
-    return [line.split("|")[:3] for line in host.machine.ask("cat", NEWS).stdout.splitlines()]
+    news = host.machine.root / NEWS[1:]
+    return [line.split("|")[:3] for line in news.read_text().splitlines()] if news.exists() else []
 
 
 def list_pages(host):
