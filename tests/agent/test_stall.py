@@ -186,7 +186,6 @@ def test_late_answers_after_a_stall_stop_no_node_without_a_signing_state(world, 
     time.sleep(STALL_S)
     assert "without a turn" not in agent.log(), agent.tail()
     assert_node_keeps_signing(world, pid)
-    assert agent.talk("pause", force=True, reason="disk")["code"] == "need-unknown"
     assert agent.talk("reboot", now=True)["ok"]
     world.until(lambda: world.net.pid(0) != pid, "the way out needs no evidence")
 

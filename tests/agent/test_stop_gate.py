@@ -144,10 +144,10 @@ def test_a_node_that_answers_in_a_halt_is_checked_before_its_stop(world):
     settings = world.net.home_of(0) / "config/app.toml"
     settings.write_text(TYPO)
     agent.until(
-        lambda status: "stagger check" in [one["remedy"] for one in status["concerns"]],
+        lambda status: "stagger check" in [one.get("remedy") for one in status["concerns"]],
         "it advises the check",
     )
-    assert "stagger reboot" not in [one["remedy"] for one in agent.status()["concerns"]]
+    assert "stagger reboot" not in [one.get("remedy") for one in agent.status()["concerns"]]
     for request in ({}, {"now": True}, {"to": "v2"}):
         assert agent.talk("reboot", **request)["code"] == "cannot-start"
     assert world.net.pid(0) == pid
