@@ -200,7 +200,10 @@ class NoEvidence(Case):
     def test_the_request_ends_with_a_page_and_later_evidence_starts_nothing(self):
         self.pause_and_lose_witness()
         began = time.monotonic()
-        self.assertIn(FORCE, self.expect(FAILED, "unpause", "--wait"))
+        words = [STAGGER, "unpause", "--wait", "--config", self.agent.conf]
+        done = subprocess.run(words, capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, FAILED, done.stderr)
+        self.assertIn(FORCE, done.stdout + done.stderr)
         self.assertAlmostEqual(time.monotonic() - began, EVIDENCE_S, delta=15)
         self.assertEqual(self.agent.status()["errand"], "maintenance")
         self.agent.asked(lambda: "spare-not-ruled-out" in self.pages.read_text(), "the page")
@@ -418,6 +421,23 @@ class LeftByRelease(Case):
     def leave_look(self, blanks=" ", listens=False):
         """Writes what that release has stored after `unpause`, while no agent and no node runs."""
         self.kill_host()
+        self.write_look(blanks, listens)
+
+    def leave_listener(self):
+        """The same with a node that listens. The agent has to start it, so that the next one finds
+        it, but must not see the lines before that."""
+        gate, program = self.net.home / "gate", self.world.program_of(0)
+        wait = f'[ "$1" != start ] || until [ -e {gate} ]; do sleep 1; done'
+        program.write_text(program.read_text().replace("\nexec ", f"\n{wait}\nexec ", 1))
+        self.world.signal(0, signal.SIGKILL)
+        self.agent.asked(lambda: self.count_starts() == 2, "the node starts")
+        time.sleep(1)
+        self.agent.kill()
+        self.write_look("  ", listens=True)
+        gate.touch()
+        self.world.until(self.does_node_answer, "the node listens")
+
+    def write_look(self, blanks, listens):
         if self.STATE_LINE not in self.original:
             self.original = f"{self.STATE_LINE}\n{self.original}"
         self.assertIn(self.CHECK_LINE, self.original)
@@ -432,6 +452,7 @@ class LeftByRelease(Case):
         debt = {"version": 1, "check_due_ms": now_ms, "check_exit_ms": now_ms}
         debt |= {"check_due_height": read_signed_height(self.home) + 10}
         debt |= {"check_listens": listens, "might_listen": listens}
+        (self.agent.dir / "key.json").touch(0o600)
         (self.agent.dir / "key.json").write_text(json.dumps(debt))
         self.net.next_blocks(TEN_BLOCKS, 1)
 
@@ -452,17 +473,12 @@ class LeftByRelease(Case):
         self.expect_return("--force")
 
     def test_a_node_that_listens_is_stopped_and_gets_its_state_back(self):
-        self.leave_look(blanks="  ", listens=True)
+        self.leave_listener()
         self.witness.kill()
-        self.agent.write(chain__others=None)
-        listener = subprocess.Popen([self.world.program_of(0), "start", "--home", self.home])
-        self.addCleanup(listener.wait)
-        self.addCleanup(listener.kill)
-        self.world.until(self.does_node_answer, "the node listens")
         signed = read_signed_height(self.home)
         self.agent.start()
         self.await_own_lines()
-        self.agent.asked(lambda: listener.poll() is not None, "the node is stopped")
+        self.agent.asked(lambda: not self.does_node_answer(), "the node is stopped")
         self.agent.asked(lambda: not (self.home / self.LISTENING).exists(), "its state is gone")
         self.expect_request_to_end("status")
         self.assertEqual(read_signed_height(self.home), signed)
