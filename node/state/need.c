@@ -52,6 +52,18 @@ static bool has_witness_brought_block(const struct agent *agent)
     return has_witness && is_recent(agent->follow.block_seen_ms, within_ms);
 }
 
+/* Returns whether the chain rests at a witness's block that the node has not shown. A witness that
+ * has only stood still proves nothing. */
+static bool does_witness_rest_at(const struct vitals *vitals, uint64_t head)
+{
+    const bool is_level = vitals_is_report_fresh(vitals, VITALS_OTHERS) &&
+                          vitals->course.reports[VITALS_OTHERS].height == head;
+    const bool can_rest = vitals->facts.pace.may_rest && vitals->facts.feed.still_ms == 0 &&
+                          !vitals_does_halt_stand(vitals);
+    return is_level && can_rest && head > vitals_get_height(vitals) &&
+           vitals->facts.feed.seen_ms != 0;
+}
+
 /* Returns whether the blocks that the agent has read show the chain as it is now. A node that answers
  * in time and takes new blocks needs no right clock on this host for that. */
 static bool are_blocks_present(const struct agent *agent)
@@ -65,6 +77,8 @@ static bool are_blocks_present(const struct agent *agent)
         return false;
     const bool is_new =
         source_is_block_recent(view_pulse(view, head)->time, agent_now(), agent_pace_ms(agent));
+    if (does_witness_rest_at(vitals, head.n))
+        return true;
     if (!does_node_answer_in_time(&vitals->run) || vitals->run.answer.is_catching_up)
         return is_new && has_witness_brought_block(agent);
     return is_new || vitals_judge_chain(vitals) == VERDICT_CHAIN_MOVES ||
@@ -98,7 +112,8 @@ static bool has_node_exited(const struct vitals *vitals)
            (vitals->process.sees_runs && vitals_has_run_ended(vitals));
 }
 
-/* A node opens its RPC before it votes. A driver that sees no exits has only port and locks. */
+/* A node opens its RPC before it votes. One that the agent has found can be behind a proxy that is
+ * down, so its signing state has to agree. A driver that sees no exits has only port and locks. */
 static bool is_node_closed(const struct agent *agent)
 {
     const struct vitals_run *run = &agent->vitals.run;
@@ -107,7 +122,10 @@ static bool is_node_closed(const struct agent *agent)
         (is_port_closed && !agent->vitals.process.sees_runs))
         return databases_recall_holder(place_home(agent->settings)) == 0;
     const bool is_unasked = run->heard_ms == 0 && is_recent(run->began_ms, HEARD_MS / 2);
-    return run->stage == VITALS_OPENING && run->began_ms != 0 && (is_port_closed || is_unasked);
+    const bool has_not_signed = agent->vitals.facts.is_signing_watched &&
+                                agent->vitals.signing.pace.rose_ms < agent->vitals.opened_ms;
+    return run->stage == VITALS_OPENING && (run->began_ms != 0 || has_not_signed) &&
+           (is_port_closed || is_unasked);
 }
 
 /* What an earlier run has logged says nothing of one that only answers late. */

@@ -281,6 +281,7 @@ class History:
     # the signing state lies in data/ under a name of its own, so nothing is installed
     refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
+    hides_signing: bool = False  # a remote signer has the signing state, or the chain rests
     has_word: bool = False  # chain.others is `none`
     lacks_witness: bool = False  # the node has a key file, and neither chain.others nor a group
     expected_s: float = 300  # agent.expected
@@ -302,6 +303,7 @@ class History:
     unpauses_without_evidence: list[Period] = field(default_factory=list)
     # in which the node was cut off, frozen or broken
     outages: list[Period] = field(default_factory=list)
+    freezes: list[Period] = field(default_factory=list)  # those in which it was frozen
     recurrences: list[Recurrence] = field(default_factory=list)
     # in which the only node of chain.others was behind or slow
     stale_sources: list[Period] = field(default_factory=list)

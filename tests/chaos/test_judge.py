@@ -292,6 +292,17 @@ def test_silent_node_can_be_restarted_outside_of_a_maintenance(history, status, 
     assert list_kinds(history, "can-restart") == []
 
 
+def test_only_now_restarts_a_frozen_node_of_which_nothing_shows_that_it_does_not_sign(history):
+    change_blocks(history, 600, signed=False)
+    type_command(history, 900, "reboot")
+    history.freezes, history.has_other_rpcs = [Period(600)], False
+    assert list_kinds(history, "can-restart") != []
+    history.hides_signing = True
+    assert list_kinds(history, "can-restart") == []
+    type_command(history, 900, "reboot --now")
+    assert list_kinds(history, "can-restart") != []
+
+
 def test_an_unpause_in_the_same_instant_ends_only_an_earlier_maintenance(history):
     type_command(history, 600, "unpause")
     type_command(history, 600, "pause --reason work")

@@ -327,6 +327,7 @@ class Host:
             history.makes_backups and self.drawn["state_file"] == "data/signed.json"
         )
         history.has_other_rpcs = self.drawn["others"] == "yes"
+        history.hides_signing = self.drawn["remote_signer"] != "no" or self.network.chain.is_idle
         history.has_word = self.drawn["others"] == "none"
         witnessing = (self.drawn["others"], self.drawn["group"], self.drawn["remote_signer"])
         history.lacks_witness = witnessing == ("no", "none", "no")

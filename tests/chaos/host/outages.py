@@ -72,6 +72,7 @@ async def freeze_node(host: Host, seconds: float) -> None:
     end = now() + seconds
     with record_outage(host):
         host.recorder.log("story", "the node freezes")
+        host.history.freezes.append(host.history.outages[-1])
         try:
             for pid in pids:
                 send_signal(pid, signal.SIGSTOP)

@@ -97,16 +97,27 @@ def may_migrate_without_backup(history: History, at: float) -> bool:
     return not any(one.version == run.version and one.serves_at < at - 5 for one in history.runs)
 
 
+def might_sign_unseen(history: History, at: float) -> bool:
+    """Returns whether the node gives no answer in time, and neither a witness nor its signing state
+    can show that it does not sign."""
+    is_silent = any(one.overlaps(at, at) for one in (*history.freezes, *history.late_answers))
+    is_state_seen = history.knows_home and not history.hides_signing
+    return is_silent and not history.has_other_rpcs and not is_state_seen
+
+
 def is_restart_due(history: History, command: Command) -> bool:
     """`reboot --now` is always due. Without it the node has to be of no use: it has missed a minute
-    of blocks, or the chain is halted. A node that has not opened its RPC might be migrating, and a
-    request from before a halt keeps waiting."""
+    of blocks, or the chain is halted, and the agent can see that. A node that has not opened its
+    RPC might be migrating, and a request from before a halt keeps waiting."""
     run, blocks = history.find_run(command.at), history.find_blocks(0, command.at)
+    is_unseen = might_sign_unseen(history, command.at)
+    has_typo = any(typo.overlaps(command.at, command.at) for typo in history.typos)
+    is_checked = has_typo and (is_unseen or any(block.signed for block in blocks[-3:]))
     if "--now" in command.line:
-        has_typo = any(typo.overlaps(command.at, command.at) for typo in history.typos)
-        signs = any(block.signed for block in blocks[-3:])
-        is_held = (has_typo and signs) or may_migrate_without_backup(history, command.at)
+        is_held = is_checked or may_migrate_without_backup(history, command.at)
         return "--force" in command.line or not is_held
+    if is_unseen or is_checked:
+        return False
     is_halted = history.count_events(0, command.at - 60, Event.CHAIN_HALTED) > history.count_events(
         0, command.at + RESTART_S, Event.CHAIN_CONTINUED
     )
