@@ -313,7 +313,7 @@ const struct request *requests_find_latest(const struct requests *requests, cons
 const char *requests_get_waiting_patch(const struct requests *requests)
 {
     for (uint32_t i = 0; i < requests->count; i++)
-        if (waits_for_turn(&requests->list[i]) && requests->list[i].kind == REQUEST_INSTALL)
+        if (waits_for_turn(&requests->list[i]) && requests->list[i].kind != REQUEST_RESTART)
             return requests->list[i].version;
     return "";
 }

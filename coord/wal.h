@@ -7,7 +7,7 @@
  *
  * The kept WAL is forgotten once the signing state differs from that at the rollback. A higher one
  * shows that the node votes. A lower one was reset, and a node with the old votes would report the
- * others' new ones as double signatures (invariant `wal-fits-state`).
+ * others' new ones as double signatures.
  *
  * node/backup/kept_wal.h has the files, and node/agent/halt_wal.h gathers the facts. */
 #ifndef STAGGER_COORD_WAL_H

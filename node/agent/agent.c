@@ -162,9 +162,8 @@ static void update_withholding(struct agent *agent)
     agent_offer_permit_to_follower(agent);
 }
 
-void agent_tell_migration(struct agent *agent)
+void agent_tell_migration(struct agent *agent, bool migrates)
 {
-    const bool migrates = guard_migrates_without_backup(agent);
     if (migrates == agent->turn.policy.node_migrates)
         return;
     agent->turn.policy.node_migrates = migrates;
@@ -182,7 +181,7 @@ static void judge_facts(struct agent *agent)
     agent_continue_maintenance(agent);
     boot_pause_poll(agent);
     precheck_poll(agent);
-    agent_tell_migration(agent);
+    agent_tell_migration(agent, guard_migrates_without_backup(agent));
     if (!agent->group) /* a group does this after each look at its members */
         update_withholding(agent);
     agent_role_poll(agent);

@@ -138,7 +138,7 @@ void agent_ask_node(struct agent *agent);
 /* Passes the node's state to the core, if it has changed. */
 void agent_tell_node(struct agent *agent);
 /* Tells the core whether the node migrates without a backup, if that has changed. */
-void agent_tell_migration(struct agent *agent);
+void agent_tell_migration(struct agent *agent, bool migrates);
 void agent_node_restarted(struct agent *agent);
 void agent_ask_plan(struct agent *agent);
 /* Returns whether the chain's plan has come so lately that other agents might not have read it. */

@@ -370,7 +370,7 @@ static json_t *join_waiting_patch(struct agent *agent, const struct agent_reques
     if (agent_expected_ms(agent, request) <= patch_ms) /* that adds the waits of any start */
         joined.expected_ms = patch_ms - agent_expected_ms(agent, &(struct agent_request){.question = ASK_REBOOT});
     joined.no_budget |= agent->guard.trial.record.is_waived;
-    return obey_reboot(agent, &joined, false);
+    return obey_reboot(agent, &joined, agent->owner.life.wants_return);
 }
 
 /* The turn installs it, unless something now prevents that. The predecessor of a version on trial returns with its data: at
@@ -585,7 +585,12 @@ static json_t *pause_alone(struct agent *agent, struct control_client *client,
     if (request->dry_run)
         return agent_begin_dry_run(agent, client, &plain);
     agent_event(agent, &halted);
-    return obey(agent, &plain, agent_rehearse(agent, COMMAND_PAUSE));
+    /* The core gets a plain `pause`, which must not wait for the migration that force overrules. */
+    const bool migrates = agent->turn.policy.node_migrates;
+    agent_tell_migration(agent, false);
+    json_t *object = obey(agent, &plain, agent_rehearse(agent, COMMAND_PAUSE));
+    agent_tell_migration(agent, migrates);
+    return object;
 }
 
 json_t *agent_order(struct agent *agent, struct control_client *client,
@@ -712,7 +717,7 @@ void agent_operator(struct agent *agent, struct control_client *client,
         return;
     }
     guard_look_at_version(agent);
-    agent_tell_migration(agent);
+    agent_tell_migration(agent, guard_migrates_without_backup(agent));
     undo_join_queued_rollback(agent, &resolved);
     json_t *object =
         request->question == ASK_ROLLBACK ? undo_resolve_request(agent, &resolved) : NULL;

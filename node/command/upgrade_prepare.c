@@ -373,7 +373,8 @@ static void write_next_step(const json_t *status, const char *name, char *text, 
     if (is_listed && is_busy && !is_of_ladder)
         text_fit(text, size,
                  "next: this version waits for as long as the node seems to migrate its data; if "
-                 "that would never end, `stagger reboot --now` ends the wait");
+                 "that would never end, `stagger reboot --now` ends the wait, with --force if "
+                 "there is no backup");
     else if (is_listed)
         text_fit(text, size, "next: upgrade %s; `stagger upgrade status` shows what it still needs",
                  checklist_format_title(checklist, title));

@@ -192,9 +192,9 @@ bool status_is_version_young(const struct agent *agent)
 
 static const char *describe_undo(const struct agent *agent)
 {
-    return guard_is_on_trial(agent) && !runtime_has_backup(agent->runtime)
-               ? "there is no backup, so the previous version would start on the present data; "
-                 "unless the new one has converted them, restore the previous version"
+    return guard_is_on_trial(agent) && agent->runtime && !runtime_has_backup(agent->runtime)
+               ? "restore the previous version, which would start on the present data, as there "
+                 "is no backup"
                : "restore the previous version";
 }
 

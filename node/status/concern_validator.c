@@ -267,8 +267,8 @@ static void report_used_budget(const struct agent *agent, struct concerns *all)
 {
     struct problem problem = problem_make_because(
         guard_is_node_migrating(agent) ? PROBLEM_MIGRATION_SLOW : PROBLEM_BUDGET_USED_UP,
-        "the validator has missed half of the blocks that the chain forgives; without a backup, "
-        "the version is left alone");
+        "the validator has missed half of the blocks that the chain forgives; the version might "
+        "have converted the data, so it is left alone");
     problem.stage = 1;
     advise_on_used_budget(agent, &problem);
     problem_advise(&problem, remedy_advise_log(agent->settings));

@@ -200,7 +200,8 @@ const char *at_height_describe_step(const struct agent *agent)
         [STEP_START] = "the new version is starting"};
     enum coord_step_kind step = at_height_is_switching(agent) ? agent->node.step : STEP_NONE;
     if (guard_migrates_without_backup(agent) && at_height_has_hotfix(agent))
-        return "the new version migrates the data, and its hotfix follows when that has ended";
+        return "the new version migrates the data, and its hotfix follows when that has ended; "
+               "`stagger reboot --now --force` would interrupt it, and there is no backup";
     if (guard_is_node_migrating(agent) && at_height_has_hotfix(agent))
         return "the new version migrates the data, and its hotfix follows when that has ended; "
                "`stagger reboot --now` would interrupt it";

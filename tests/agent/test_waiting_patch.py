@@ -24,7 +24,7 @@ def hold_patch(world):
 @pytest.mark.parametrize("restart", ["reboot", "reboot --now"])
 def test_a_restart_drops_no_patch(world, agent, restart):
     expect(agent, 0, "", restart)
-    assert agent.status()["target"] == "v2"
+    assert agent.status()["runtime"]["target"] == "v2"
     expect(agent, 0, "", "unhold")
     agent.asked(lambda: read_version(world) == "v2", "the patch is installed")
 
@@ -38,7 +38,7 @@ def test_nor_does_one_that_ends_a_maintenance(world, agent):
 
 def test_a_further_patch_names_the_one_that_it_drops(agent):
     expect(agent, 0, "warning: .*v2", "reboot --to v3")
-    assert agent.status()["target"] == "v3"
+    assert agent.status()["runtime"]["target"] == "v3"
 
 
 def test_a_restart_revives_no_patch_that_was_cancelled(world, agent):
