@@ -9,6 +9,7 @@ import signal
 import subprocess
 import time
 
+from tests.agent import test_idle_chain as idle
 from tests.agent import test_second_signer as second_signer
 from tests.support.net import STAGGER
 from tests.support.spare import STATE, read_signed_height
@@ -491,3 +492,14 @@ class LeftByRelease(Case):
         self.agent.start()
         time.sleep(30)
         self.assertTrue((self.home / self.LISTENING).exists())
+
+
+class Nightly(idle.Resting):
+    def test_a_script_needs_no_word_on_a_chain_that_rests(self):
+        agent = self.start_agent({"chain.others": self.net.urls[1]})
+        for seconds in (0, 90):
+            status, said = agent.command("pause", "--stop", "--reason", "a backup", "--wait")
+            self.assertEqual(status, 0, said)
+            time.sleep(seconds)
+            status, said = agent.command("unpause", "--wait")
+            self.assertEqual(status, 0, said + agent.tail())
