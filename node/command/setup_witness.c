@@ -72,15 +72,17 @@ static pid_t ask_agent(const struct setup *setup, const struct settings *written
     return is_ours ? running.pid : 0;
 }
 
+/* Returns whether the agent is at work, and has heard a witness if it needs one. */
 static bool is_agent_ready(const struct setup *setup, const struct settings *written)
 {
     const struct takeover asked = {.host = &setup->host, .settings = written};
     json_auto_t *status = takeover_ask_agent(&asked);
-    return *in_text(status, "state") != '\0';
+    return *in_text(status, "state") &&
+           !*in_text(json_object_get(status, "runtime"), "spare_unnoticed");
 }
 
 /* Returns whether the agent has loaded the witnesses. It also waits until the agent is ready again,
- * so that the next command finds it at work. */
+ * so that the next command is not refused. */
 static bool reload_agent(const struct setup *setup, const struct settings *written)
 {
     bool has_witnesses = false;

@@ -85,10 +85,12 @@ def test_the_recipe_for_a_different_disk(world):
     new = old.with_name("big")
     assert agent.command("pause", "--stop", "--force", "--reason", "disk", "--wait")[0] == 0
     old.rename(new)
+    old.mkdir()  # The devnet keeps its lock there.
     assert agent.command("setup", "--yes")[0] == 1
     status, said = agent.command("setup", "--yes", "--node-home", str(new))
     assert status == 0, said
     agent.stop()
     agent.start().runs()
-    status, said = agent.command("unpause", "--wait")
-    assert status == 0 and not old.exists(), said
+    assert agent.command("unpause")[0] == 0
+    world.ready()
+    assert not (old / "data").exists()
