@@ -295,7 +295,8 @@ static void on_time(struct step *s)
 static void on_operator(struct step *s)
 {
     enum coord_command command = s->event->operator.command;
-    step_say(s, SAY_COMMAND, command, 0);
+    if (command != COMMAND_STAY_DOWN) /* that one is the agent's own */
+        step_say(s, SAY_COMMAND, command, 0);
     enum coord_reason reason = command_take(s, command, s->event->operator.expected_ms);
     if (reason != REASON_NONE)
         step_tell(s, (struct coord_say){.line = SAY_REFUSED, .reason = reason});

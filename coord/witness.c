@@ -71,6 +71,8 @@ enum witness_finding witness_weigh(const struct witness_sight *sight)
     enum witness_finding best = WITNESS_NOT_SET;
     if (signing_is_lower(sight->own, sight->voted))
         return WITNESS_SEES_VOTE;
+    if (sight->has_twin)
+        return WITNESS_HAS_KEY;
     for (size_t i = 0; i < sight->count; i++) {
         const enum witness_finding finding = weigh_witness(sight, &sight->reports[i]);
         if (finding > best)

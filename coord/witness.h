@@ -59,9 +59,10 @@ struct witness_sight {
     const struct witness_report *reports;
     size_t count;
     struct instant now, asked;
-    int64_t pace_ms, busy_ms;   /* between two blocks: usually, and while transactions come */
-    struct signing_point own;   /* the node's signing state */
-    uint64_t signed_at;         /* the latest commit with the key, from any source */
+    int64_t pace_ms, busy_ms; /* between two blocks: usually, and while transactions come */
+    struct signing_point own; /* the node's signing state */
+    uint64_t signed_at;       /* the latest commit with the key, from any source */
+    bool has_twin; /* one of the witnesses runs with the key, and might be about to sign */
     struct signing_point voted; /* its latest vote for a block that is not decided yet */
 };
 
@@ -72,6 +73,7 @@ enum witness_finding {
     WITNESS_BEHIND,
     WITNESS_HIDES_VOTES,  /* it stands still, and does not show the votes for the next block */
     WITNESS_STANDS_ALONE, /* it stands still, and too few nodes confirm that the chain does */
+    WITNESS_HAS_KEY,      /* it runs with it, whatever the others show */
     WITNESS_SEES_KEY,     /* in one of its latest ten blocks */
     WITNESS_AWAITED,      /* nothing is wrong, and its next block or answer should tell */
     WITNESS_SEES_HALT,    /* evidence, on a chain that has halted or rests */

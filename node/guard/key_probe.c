@@ -226,6 +226,7 @@ void key_scan_gather_testimony(const struct key_scan *scan, int64_t asked_ms,
         if (is_vote_open && found->asked_ms >= asked_ms &&
             signing_is_lower(shown->voted, found->voted))
             shown->voted = found->voted;
+        shown->has_twin |= found->has_key && is_fresh(found->asked_ms, asked_ms);
         if (one->kind != SOURCE_OWN)
             shown->reports[shown->count++] = make_report(one, asked_ms);
     }

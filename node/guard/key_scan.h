@@ -97,6 +97,7 @@ struct key_testimony {
     size_t count;
     struct key_signature signature; /* the key's latest in a commit; only its height and time */
     struct signing_point voted;
+    bool has_twin;
 };
 
 /* Asks each witness who it is, unless that was done within `interval_ms`. One that has shown the

@@ -122,6 +122,7 @@ static enum witness_finding weigh_witnesses(const struct agent *agent)
                                   .pace_ms = agent_pace_ms(agent),
                                   .busy_ms = pace_measure(agent).busy_ms,
                                   .signed_at = shown.signature.point.height,
+                                  .has_twin = shown.has_twin,
                                   .voted = shown.voted};
     if (key_knows_state(&key->history))
         sight.own = read_signing_state(agent);
@@ -270,6 +271,8 @@ static const char *describe_finding(enum witness_finding finding)
         return "the witness stands still, and does not show the votes for the next block";
     case WITNESS_STANDS_ALONE:
         return "the witness stands still, and no two further nodes confirm that the chain does";
+    case WITNESS_HAS_KEY:
+        return "a node of chain.others or of the group runs with this validator's key";
     case WITNESS_SEES_KEY:
         return "one of the latest blocks has a signature that this node might not have made";
     case WITNESS_SEES_VOTE:

@@ -3,7 +3,7 @@
 # --- charter, view and member ---
 
 stagger_test(test_charter SOURCES test_charter.c LIBS stagger_coord PkgConfig::LIBCRYPTO)
-stagger_test(test_witness SOURCES test_witness.c LIBS stagger_coord)
+stagger_test(test_witness_rules SOURCES test_witness.c LIBS stagger_coord)
 stagger_test(test_key_wait SOURCES test_key_wait.c LIBS stagger_coord)
 stagger_test(test_draw_key SOURCES test_draw_key.c oracle.c LIBS stagger_coord PkgConfig::LIBCRYPTO)
 stagger_test(test_view_oracle

@@ -145,6 +145,22 @@ static void a_force_needs_no_permit(void **state)
     assert_false(coord_memory(&w->core)->forced);
 }
 
+static void a_maintenance_continues_only_in_place_of_a_start([[maybe_unused]] void **state)
+{
+    struct member_world *w = begin_open_chain();
+    world_command(w, COMMAND_FORCE, WORLD_WORK_MS);
+    world_fail_step(w, STEP_START, 1);
+    world_command(w, COMMAND_UNPAUSE, 0);
+    world_command(w, COMMAND_STAY_DOWN, WORLD_WORK_MS);
+    world_blocks(w, TROUBLE_BLOCKS);
+    assert_true(coord_in_maintenance(coord_memory(&w->core)));
+    assert_false(w->node.up);
+    world_command(w, COMMAND_UNPAUSE, 0);
+    run_until_rest(w);
+    world_command(w, COMMAND_STAY_DOWN, WORLD_WORK_MS);
+    assert_true(is_at_rest(w));
+}
+
 static void a_forced_reboot_needs_no_permit_and_no_unpause(void **state)
 {
     (void)state;
@@ -578,6 +594,7 @@ int main(void)
         TEST(whoever_is_held_leaves_it_unused),
         TEST(work_by_hand_lasts_until_it_is_ended),
         TEST(a_force_needs_no_permit),
+        TEST(a_maintenance_continues_only_in_place_of_a_start),
         TEST(a_forced_reboot_needs_no_permit_and_no_unpause),
         TEST(a_force_stops_no_chain),
         TEST(a_dead_validator_can_be_stopped_by_force),

@@ -61,6 +61,7 @@ static void new_blocks_without_the_key_are_evidence([[maybe_unused]] void **stat
     EXPECT(WITNESS_SEES_BLOCKS, moving, sight.signed_at = OWN);
     EXPECT(WITNESS_SEES_BLOCKS, moving, one.head = OWN + 2);
     EXPECT(WITNESS_AWAITED, moving, one.head = OWN + 1); /* no commit is from after the stop */
+    EXPECT(WITNESS_HAS_KEY, moving, sight.has_twin = true);
     EXPECT(WITNESS_SEES_KEY, moving, sight.signed_at = OWN + 1);
     EXPECT(WITNESS_SEES_KEY, moving, sight.signed_at = OWN + 1, one.head = OWN + 11);
     EXPECT(WITNESS_SEES_BLOCKS, moving, sight.signed_at = OWN + 1, one.head = OWN + 12);

@@ -174,6 +174,23 @@ static bool count_answer(json_t *answer, struct tally *tally, struct fault *faul
     return good;
 }
 
+static void a_validators_latest_vote_is_found_in_any_round([[maybe_unused]] void **state)
+{
+    static const struct reply_step latest[MEMBERS] = {{0, 2}, {0, 3}, {3, 2}, {}, {}};
+    json_t *answer = make_answer("101/3/4", "AAA--/-A0-- -----/----- -----/----- --0--/-----");
+    struct member set[MEMBERS];
+    struct reply_consensus votes;
+    struct fault fault;
+    make_set(set);
+    assert_true(reply_consensus(answer, &votes, &fault));
+    for (size_t i = 0; i < MEMBERS; i++) {
+        const struct reply_step found = reply_find_latest_vote(answer, &votes, set[i].address);
+        assert_memory_equal(&found, &latest[i], sizeof found);
+    }
+    reply_consensus_destroy(&votes);
+    json_decref(answer);
+}
+
 static void only_votes_that_show_presence_now_are_counted(void **state)
 {
     static const struct {
@@ -379,6 +396,7 @@ int main(void)
         cmocka_unit_test(only_votes_that_show_presence_now_are_counted),
         cmocka_unit_test(a_node_that_stays_in_the_prevote_step_is_noticed),
         cmocka_unit_test(an_answer_that_cannot_be_read_gives_no_sums),
+        cmocka_unit_test(a_validators_latest_vote_is_found_in_any_round),
         cmocka_unit_test(a_vote_of_sei_is_read),
         cmocka_unit_test(only_connected_peers_of_sei_count),
         cmocka_unit_test(the_status_and_version_of_sei_are_read),
