@@ -162,17 +162,6 @@ static void update_withholding(struct agent *agent)
     agent_offer_permit_to_follower(agent);
 }
 
-void agent_tell_migration(struct agent *agent, bool migrates)
-{
-    if (migrates == agent->turn.policy.node_migrates)
-        return;
-    agent->turn.policy.node_migrates = migrates;
-    if (agent->turn.started && agent->follow.ready)
-        journal_append_core(agent->journal, &agent->core);
-    if (!migrates && agent->core.memory.errand == ERRAND_MAINTENANCE)
-        agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
-}
-
 /* Lets each part draw its conclusions from what the agent has seen, and act on them. */
 static void judge_facts(struct agent *agent)
 {

@@ -63,6 +63,17 @@ static void keep_wish_to_stop(struct agent *agent, bool is_wished)
         journal_append_core(agent->journal, &agent->core);
 }
 
+void agent_tell_migration(struct agent *agent, bool migrates)
+{
+    if (migrates == agent->turn.policy.node_migrates)
+        return;
+    agent->turn.policy.node_migrates = migrates;
+    if (agent->turn.started && agent->follow.ready)
+        journal_append_core(agent->journal, &agent->core);
+    if (!migrates && agent->core.memory.errand == ERRAND_MAINTENANCE)
+        agent_event(agent, &(struct coord_event){.kind = EVENT_TIME});
+}
+
 /* Returns whether an earlier request covers this one, which a timer might have made. */
 static bool is_covered(const struct agent *agent, enum owner_routine routine)
 {
