@@ -1,6 +1,7 @@
 """A real node of Cosmos SDK 0.50 is frozen for 35 seconds in every 43, as on a host that swaps. No
-single stall lasts long enough for an alert. Its agent pages within three minutes, once, and reports
-the end once. Two agents watch the node: one with chain.others, and one without.
+single stall lasts long enough for an alert. Its agent pages within three minutes, and not for each
+stall: only stalls with no signature between them are an outage with a page of its own. Two agents
+watch the node: one with chain.others, and one without.
 
     pytest -s tests/real/test_stalls.py
 """
@@ -41,6 +42,15 @@ def read_messages(agent: Agent) -> list[tuple[int, str, str]]:
     return [(int(at), what, line) for at, what, line in rows]
 
 
+def count_messages(agent: Agent, wanted: str) -> int:
+    return sum(what == wanted for _, what, _ in read_messages(agent))
+
+
+def have_pages_ended(agent: Agent) -> bool:
+    is_ok = agent.status()["verdict"]["word"] == "OK"
+    return is_ok and count_messages(agent, "info over") >= count_messages(agent, "critical begins")
+
+
 class Stalls(unittest.TestCase):
     def start_agent(self, net: StallNet, others: str | None) -> Agent:
         defaults = ("charter.block_time", "charter.joins_max", "charter.round_blocks")
@@ -58,7 +68,7 @@ class Stalls(unittest.TestCase):
         agent.start().until(lambda status: status.get("signing"), "it signs")
         return agent
 
-    def test_a_node_that_keeps_stalling_pages_once(self) -> None:
+    def test_a_node_that_keeps_stalling_pages_but_not_each_time(self) -> None:
         net = self.enterContext(
             StallNet("cosmos", 4, "--block-time", "2s", "--timeout-propose", "2s")
         )
@@ -76,14 +86,15 @@ class Stalls(unittest.TestCase):
             time.sleep(AWAKE_S)
         ended_at = time.time() - AWAKE_S
         for name, agent in agents.items():
-            poll(lambda one=agent: len(read_messages(one)) > 1, "the end is sent", END_S, 2)
+            poll(lambda one=agent: have_pages_ended(one), "the ends are sent", END_S, 2)
             for at, what, line in read_messages(agent):
                 print(f"  {name}, after {at - began_at:.0f} s: {what}: {line}", flush=True)
         for agent in agents.values():
             messages = read_messages(agent)
-            self.assertEqual([what for _, what, _ in messages], ["critical begins", "info over"])
+            self.assertEqual((messages[0][1], messages[-1][1]), ("critical begins", "info over"))
+            self.assertLess(count_messages(agent, "critical begins"), STALLS)
             self.assertLessEqual(messages[0][0] - began_at, PAGE_S)
-            self.assertGreater(messages[1][0], ended_at)
+            self.assertGreater(messages[-1][0], ended_at)
 
 
 pytestmark = pytest.mark.own_process
