@@ -2,6 +2,7 @@
 need the virtual clock. tests/real/halt_rollback.py shows that a real node then votes."""
 
 import json
+import signal
 import subprocess
 import time
 
@@ -9,7 +10,7 @@ import pytest
 
 from tests.agent.test_before_stop import expect, read_version, start_agent
 from tests.runbook.world import World
-from tests.support.net import STAGGER
+from tests.support.net import STAGGER, poll
 
 OF_BACKUP, OF_HALT = "older votes", "the votes of the halt"
 SILENT = (2, 3)
@@ -83,10 +84,13 @@ def test_not_after_the_signing_state_has_changed(halt, at_round):
 def test_not_after_a_restore_by_hand(halt):
     halt.begin()
     halt.roll_back()
-    expect(halt.agent, 0, "", "pause --force --until-boot --reason restore --wait")
+    halt.agent.kill()
+    if halt.world.net.pid(0):
+        halt.world.signal(0, signal.SIGKILL)
+    poll(lambda: not halt.world.net.pid(0), "the node is down")
     words = [STAGGER, "backup", "restore", "latest", "--config", halt.agent.conf]
     subprocess.run(words, stdin=subprocess.DEVNULL, check=True)
-    assert halt.await_end() == OF_BACKUP
+    assert not list(halt.home.glob(".stagger-wal*")) and halt.wal.read_text() == OF_BACKUP
 
 
 def test_not_on_a_chain_that_continues(halt):
