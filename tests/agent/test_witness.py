@@ -141,7 +141,7 @@ class Pause(Case):
 
     def test_a_member_of_the_group_is_a_witness(self):
         members = f"{self.net.urls[0]}, {self.net.urls[WITNESS]}"
-        self.world.change(chain__others=None, group__members=members)
+        self.world.change(chain__others=None, group__members=members, group__trial="10s")
         self.await_signing()
         self.pause()
         self.net.next_blocks(TEN_BLOCKS, 1)
