@@ -349,7 +349,7 @@ class Word(Case):
     def test_a_host_that_loses_the_word_waits(self):
         self.pause()
         self.world.change(chain__others=None)
-        self.agent.until(lambda status: status["errand"] == "maintenance", "the agent is back")
+        self.agent.until(lambda status: status.get("errand") == "maintenance", "the agent is back")
         self.expect_request_to_end("unpause")
 
 
@@ -376,7 +376,7 @@ class Terminal(Case):
     def test_only_a_yes_is_the_operators_word(self):
         self.pause()
         self.world.change(chain__others=None)
-        self.agent.until(lambda status: status["errand"] == "maintenance", "the agent is back")
+        self.agent.until(lambda status: status.get("errand") == "maintenance", "the agent is back")
         self.assertNotEqual(self.answer_unpause(b"n"), 0)
         self.assert_stays_down(1)
         self.assertEqual(self.answer_unpause(b"y"), 0)
