@@ -69,11 +69,12 @@ bool guard_is_node_migrating(const struct agent *agent)
     return guard_is_node_loading(agent) && is_version_new(agent);
 }
 
-/* An attempt after KIRA's halt keeps the data of that halt. */
+/* A new version that cannot be watched counts as migrating. An attempt after KIRA's halt keeps the
+ * data of that halt. */
 bool guard_migrates_without_backup(const struct agent *agent)
 {
-    return guard_is_node_migrating(agent) && !runtime_has_backup(agent->runtime) &&
-           !agent->instance.suspended;
+    const bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
+    return might_migrate && !runtime_has_backup(agent->runtime) && !agent->instance.suspended;
 }
 
 bool guard_might_migrate_unseen(const struct agent *agent)

@@ -9,13 +9,14 @@
 #include "node/guard/key_internal.h"
 #include "node/guard/key_scan.h"
 #include "node/guard/stored.h"
+#include "node/home/places.h"
 #include "node/state/pace.h"
 #include "proto/base/encoding.h"
 
 #define NAME "awaits-witness"
 #define WAYS_OUT                                                                                   \
-    "name one with `stagger setup --start --others URL`, or promise to stop any spare yourself "   \
-    "with `stagger setup --start --others none`"
+    "name one with `stagger setup --others URL`, or promise to stop any spare yourself "           \
+    "with `stagger setup --others none`"
 
 /* A witness is asked about itself after so long: */
 constexpr int64_t ASK_IN_WAIT_MS = 2000;
@@ -206,12 +207,22 @@ void guard_take_witness_event(struct agent *agent, enum witness_event event)
     guard_follow_maintenance(agent);
 }
 
+/* Returns whether the node would sign as the validator. One without a key file creates a new key. */
+static bool has_validator_key(const struct agent *agent)
+{
+    const char *home = place_home(agent->settings);
+    char validator[sizeof agent->guard.key.address];
+    if (!agent->guard.key.is_local)
+        return (home && place_signs_remotely(home)) ||
+               settings_bool(agent->settings, SETTING_RUNTIME_SIGNS_ON);
+    hex_encode_upper(agent->self.validator, ADDRESS_SIZE, validator);
+    return strcmp(validator, agent->guard.key.address) == 0;
+}
+
 void key_note_witnessed_start(struct agent *agent)
 {
-    char validator[sizeof agent->guard.key.address];
-    hex_encode_upper(agent->self.validator, ADDRESS_SIZE, validator);
-    const bool has_other_key = agent->self.known && !agent_is_follower(agent) &&
-                               strcmp(validator, agent->guard.key.address) != 0;
+    const bool has_other_key =
+        agent->self.known && !agent_is_follower(agent) && !has_validator_key(agent);
     const enum witness_event event =
         has_other_key ? WITNESS_ON_START_WITH_OTHER_KEY : WITNESS_ON_START;
     key_enter_stage(agent, witness_take_event(agent->guard.key.wait.stage, event));

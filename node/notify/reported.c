@@ -332,14 +332,17 @@ uint32_t reported_list_covered_receivers(const struct reported_list *list,
 /* --- repeats --- */
 
 /* Returns the concern of a page's own case, if that is a critical outage, or else NULL. A page about
- * missed blocks leaves an outage to the page that this has got. */
+ * missed blocks leaves an outage to the page that this has got. A node that is kept down for its key
+ * has an outage too. */
 static const struct concern *find_own_outage(const struct reported_concern *reported,
                                              const struct concerns *all)
 {
     const struct concern *concern = find_concern(all, reported);
     if (!concern || concern->level != MESSAGE_CRITICAL || !is_page(reported))
         return NULL;
-    return reported->is_outage || concern->is_about_misses ? concern : NULL;
+    const struct problem_row *row = concern_get_case(concern);
+    const bool is_held_for_key = row->explains_silence && row->topic == PROBLEM_OF_KEY;
+    return reported->is_outage || concern->is_about_misses || is_held_for_key ? concern : NULL;
 }
 
 /* Returns the first critical concern that says why the node does not work, or NULL. */

@@ -7,6 +7,7 @@
 
 #include "node/base/json_value.h"
 #include "node/settings/internal.h"
+#include "proto/base/url_secret.h"
 
 #define SETTING_NAME_MAX 64
 #define STAND_IN_MAX 8192
@@ -76,6 +77,13 @@ static bool write_stand_in(const struct setting_row *row, const struct setting_v
     return has_secret;
 }
 
+/* Returns whether masking changes the text, as it would in the agent's answer, and writes the result. */
+static bool write_masked(const char *text, char stand_in[STAND_IN_MAX])
+{
+    snprintf(stand_in, STAND_IN_MAX, "%s", text);
+    return strncmp(url_hide_secrets(stand_in, STAND_IN_MAX), text, STAND_IN_MAX - 1) != 0;
+}
+
 json_t *settings_make_snapshot(const struct settings *settings)
 {
     json_t *snapshot = json_object();
@@ -84,7 +92,8 @@ json_t *settings_make_snapshot(const struct settings *settings)
         const struct setting_value *value = &settings->values[i];
         if (!value->given)
             continue;
-        const bool has_secret = write_stand_in(setting_row(i), value, stand_in);
+        const bool has_secret =
+            write_stand_in(setting_row(i), value, stand_in) || write_masked(value->text, stand_in);
         json_t *entry = json_pack("{s:s, s:i, s:o}", "text", has_secret ? stand_in : value->text,
                                   "source", (int)value->source, "where", json_text(value->where));
         if (!entry) {

@@ -83,6 +83,8 @@ struct announced_verdict agreed_judge_start(const struct agent *agent);
 bool agreed_lacks_evidence(const struct agent *agent);
 /* Returns whether it might have halted, and its log and the witnesses have had their time. */
 bool agreed_needs_operator(const struct agent *agent);
+/* Returns whether this agent has stopped the node, or is stopping it. */
+bool agreed_was_stop_own(const struct agent *agent);
 
 /* --- agreed_node.c --- */
 

@@ -216,12 +216,15 @@ struct agreed_sight agreed_node_get_sight(struct agent *agent, bool ours, bool i
     bool was_block_due =
         agent_is_in_maintenance(agent) &&
         4 * (watch->latest_ms - watch->first_ms) >= 3 * pace_measure(agent).usual_ms;
+    const bool is_run_unknown =
+        !runtime_driver(agent->settings)->is_parent && !agreed_was_stop_own(agent);
     follow_log(agent, answers, is_starting);
     return (struct agreed_sight){.answers = answers,
                                  .stored = watch->stored,
                                  .applied = watch->applied,
                                  .rests_ms = watch->latest_ms - watch->first_ms,
                                  .is_down = is_down,
+                                 .is_run_unknown = is_run_unknown,
                                  .has_just_exited =
                                      (ours || was_block_due) && silent_ms < JUST_NOW_MS,
                                  .silent_ms = silent_ms,

@@ -113,10 +113,11 @@ struct agreed_sight {
     uint64_t stored, applied; /* its blocks, at its latest answer */
     int64_t rests_ms;         /* from the first answer with these heights to the latest */
     bool is_down;             /* no process of it runs */
-    bool has_just_exited;     /* by itself, within seconds of that answer */
-    int64_t silent_ms;        /* how long it has not answered */
-    uint64_t signed_to;       /* the latest block in its signing state; 0: none */
-    uint64_t logged;          /* the halt height at which its output says it has stopped; 0: none */
+    bool is_run_unknown;  /* anyone can have started its last run, which the agent did not stop */
+    bool has_just_exited; /* by itself, within seconds of that answer */
+    int64_t silent_ms;    /* how long it has not answered */
+    uint64_t signed_to;   /* the latest block in its signing state; 0: none */
+    uint64_t logged;      /* the halt height at which its output says it has stopped; 0: none */
 };
 
 /* --- the file --- */

@@ -210,12 +210,28 @@ static bool has_run_past(const struct agreed_record *record, const struct agreed
            find_last_block(sight) >= height + (record->sdk == SDK_STAYS);
 }
 
+/* Returns whether someone else can have started the node since the height was written, and nothing
+ * shows that it has run past that height. */
+static bool might_be_armed_unseen(const struct agreed_record *record,
+                                  const struct agreed_sight *sight)
+{
+    if (record->stage != AGREED_PLANNED || record->sdk == SDK_STAYS || record->loaded != 0)
+        return false;
+    if (record->setting != SETTING_IS_EDITED || record->written != record->plan.height)
+        return false;
+    return sight->is_down && sight->is_run_unknown && find_last_block(sight) <= record->written;
+}
+
 void agreed_judge_node(struct agreed_record *record, const struct agreed_sight *seen)
 {
     struct agreed_sight telling = *seen;
     const struct agreed_sight *sight = &telling;
     if (record->is_repeated)
         telling.signed_to = 0;
+    if (might_be_armed_unseen(record, sight)) {
+        record->loaded = record->written;
+        record->proof = PROOF_NONE;
+    }
     uint64_t wanted = agreed_find_wanted_height(record);
     if (record->stage == AGREED_PLANNED && has_halted_at(record, sight, wanted)) {
         agreed_take_event(record, AGREED_NODE_HALTS);

@@ -61,11 +61,16 @@ static struct announced_block find_last_block(const struct agent *agent,
     return last;
 }
 
+bool agreed_was_stop_own(const struct agent *agent)
+{
+    return agent->guard.signing.was_stopped || agent->node.step == STEP_STOP;
+}
+
 static struct announced_stop find_own_stop(const struct agent *agent)
 {
     const struct vitals_run *run = &agent->vitals.run;
-    const bool is_own = agent->guard.signing.was_stopped || agent->node.step == STEP_STOP;
-    if (!is_own || run->answered_ms == 0 || !vitals_has_run_ended(&agent->vitals))
+    if (!agreed_was_stop_own(agent) || run->answered_ms == 0 ||
+        !vitals_has_run_ended(&agent->vitals))
         return (struct announced_stop){};
     return (struct announced_stop){run->answer.block.height, run->ended_ms - run->answered_ms,
                                    run->answer.is_catching_up};

@@ -5,6 +5,7 @@ import pytest
 
 from tests.agent.test_before_stop import expect, read_version, start_agent
 from tests.runbook.world import World
+from tests.support.net import STAGGER
 
 WINDOW = 200  # the budget is a quarter of it
 
@@ -93,6 +94,18 @@ def test_only_force_interrupts_a_migration(world):
     world.net.next_blocks(10, 1)
     expect(agent, 0, "warning: .*migration", "pause --force --until-boot --reason disk")
     agent.until(lambda status: status["state"] == "OFFLINE", "it is stopped")
+
+
+def test_a_version_that_cannot_be_watched_counts_as_migrating(world):
+    steps = {f"command.{step}": "true" for step in ("start", "reinit", "restore")}
+    steps["command.stop"] = f"{STAGGER} devnet node stop 0 --dir {world.net.dir}"
+    agent = world.ready(0, {"runtime.driver": "command", "process.backups": "0", **steps})
+    world.net.next_blocks(10, 1)
+    assert agent.talk("reboot", now=True, dry_run=True)["ok"]
+    expect(agent, 0, "", "reboot --now --to v2")
+    world.net.next_blocks(10, 1)
+    assert agent.talk("reboot", now=True)["code"] == "migrating"
+    expect(agent, 0, "", "reboot --now --force")
 
 
 def test_a_migration_with_a_backup_holds_no_stop(world):

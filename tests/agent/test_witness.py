@@ -217,6 +217,27 @@ class NoEvidence(Case):
         self.assert_stays_down(1)
         self.expect_return()
 
+    def test_that_page_is_repeated_after_half_an_hour(self):
+        self.pause_and_lose_witness()
+        self.expect_request_to_end("unpause")
+        time.sleep(29 * 60)
+        self.assertEqual(self.pages.read_text().count("spare-not-ruled-out"), 1)
+        time.sleep(2 * 60)
+        self.assertEqual(self.pages.read_text().count("spare-not-ruled-out"), 2)
+
+    def test_a_start_without_the_key_ends_no_wait(self):
+        self.pause_and_lose_witness()
+        self.spare.start(next_to_node=True)
+        key = self.home / "config/priv_validator_key.json"
+        moved = key.rename(self.net.home / "moved-key.json")
+        time.sleep(15)
+        starts = self.count_starts()
+        self.agent.command("unpause")
+        self.agent.asked(lambda: self.count_starts() > starts, "the node starts without its key")
+        time.sleep(5)
+        moved.rename(key)
+        self.expect_request_to_end("reboot", "--now")
+
     def test_a_stuck_witness_hides_no_spare(self):
         self.pause_and_lose_witness()
         self.spare.start(next_to_node=True)

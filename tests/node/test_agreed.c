@@ -52,6 +52,26 @@ static struct agreed_sight see_answer(uint64_t stored, uint64_t applied, int64_t
         .answers = true, .stored = stored, .applied = applied, .rests_ms = rests_ms};
 }
 
+static void test_a_run_that_anyone_can_have_started_counts_as_armed(void **)
+{
+    struct agreed_sight down = {.is_down = true, .is_run_unknown = true, .signed_to = H};
+    struct agreed_record record = make_written(SDK_EXITS);
+    assert_int_equal(judge_stage(record, down), AGREED_HALTED);
+    down.signed_to = H + 1;
+    assert_int_equal(judge_stage(record, down), AGREED_MISSED);
+
+    down.signed_to = 0;
+    down.is_run_unknown = false;
+    agreed_judge_node(&record, &down);
+    assert_int_equal(record.loaded, 0);
+    down.is_run_unknown = true;
+    agreed_judge_node(&record, &down);
+    assert_int_equal(record.loaded, H); /* so its start needs evidence */
+    assert_int_equal(record.stage, AGREED_PLANNED);
+    assert_false(agreed_is_armed(&record));
+    assert_true(agreed_owes_restart(&record, PID + 1));
+}
+
 static void test_armed_only_with_proof(void **state)
 {
     struct agreed_record record = make_written(SDK_EXITS);
@@ -253,6 +273,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_armed_only_with_proof),
+        cmocka_unit_test(test_a_run_that_anyone_can_have_started_counts_as_armed),
         cmocka_unit_test(test_cancelling_owes_a_restart_unless_the_process_is_the_same),
         cmocka_unit_test(test_a_node_that_answers_has_halted_only_where_it_cannot_continue),
         cmocka_unit_test(test_a_node_that_is_down_has_halted_only_at_the_height),

@@ -10,7 +10,9 @@
 #include <cmocka.h>
 
 #include "node/base/table.h"
+#include "node/base/json_secret.h"
 #include "node/settings/settings.h"
+#include "node/settings/snapshot.h"
 #include "tests/node/settings_case.h"
 
 #define TEXT_MAX 8192
@@ -340,6 +342,21 @@ static void only_the_word_none_declares_no_witness(void **state)
 
 /* --- secrets --- */
 
+static void a_masked_snapshot_still_equals_its_settings(void **state)
+{
+    (void)state;
+    struct settings *own = fresh(), *loaded = fresh();
+    struct fault fault;
+    accepted(own, "[process]\nargs = start --db-password=hunter22\n");
+    json_auto_t *snapshot = settings_make_snapshot(own);
+    json_auto_t *answer = json_copy_masked(snapshot);
+    settings_complete_snapshot(answer, own);
+    assert_true(settings_apply_snapshot(loaded, answer, SETTING_FROM_FILE, &fault));
+    assert_true(settings_same(own, loaded, SETTING_PROCESS_ARGS));
+    settings_destroy(&own);
+    settings_destroy(&loaded);
+}
+
 static void secrets_stay_out(void **state)
 {
     (void)state;
@@ -626,6 +643,7 @@ int main(void)
         cmocka_unit_test(variables_are_named),
         cmocka_unit_test(a_refused_value_changes_nothing),
         cmocka_unit_test(only_the_word_none_declares_no_witness),
+        cmocka_unit_test(a_masked_snapshot_still_equals_its_settings),
         cmocka_unit_test(secrets_stay_out),
         cmocka_unit_test(commands_keep_their_arguments),
         cmocka_unit_test(seeds_and_endpoints),

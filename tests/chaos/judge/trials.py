@@ -22,6 +22,7 @@ RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
 # Only time shows these to be bad, and without a backup time undoes nothing.
 SLOW = ("starts slowly", "migrates", "migrates in memory", "hangs", "spins", "busy and stuck")
 LAGGING = ("lags", "lags in silence")
+BUDGET_EXCUSES = ("budget-used",)
 
 
 def excuse_return(history: History, change: Change, until: float, *more: str) -> tuple[str, ...]:
@@ -159,7 +160,7 @@ def list_good_versions_given_up(
             "disk-full",
             "failed-by-accident",
             "long-migration-unseen",
-            *(("budget-used",) if history.makes_backups else ()),
+            *(BUDGET_EXCUSES if history.makes_backups else ()),
             "outage",
             "hook-fault",
             run=change.first,
