@@ -73,12 +73,8 @@ class Proposal(test_setup.Host):
         named = re.search(r"(?m)^User=(\w+)", dropin.read_text()) if dropin.exists() else None
         return named[1] if named else "stagger"
 
-    def test_a_node_that_has_to_look_for_a_spare_lends_the_agent_its_user(self):
-        user = self.read_service_user()
-        if (self.root / HOME.lstrip("/")).stat().st_uid == 1001:
-            self.assertEqual(user, "dcl")
-
-    def test_with_other_nodes_the_agent_keeps_a_user_of_its_own(self):
+    def test_the_agent_keeps_a_user_of_its_own_with_or_without_a_witness(self):
+        self.assertEqual(self.read_service_user(), "stagger")
         self.assertEqual(self.read_service_user("--others", "http://127.0.0.1:9"), "stagger")
 
     def test_a_unit_that_nothing_installs_into(self):
