@@ -47,7 +47,10 @@ static void on_changed(struct agent *agent)
     agent_notifications_poll(agent);
     if (!agent->config.notify)
         return;
-    if (agent->turn.started && !agent->follow.blind && !agent->instance.told_ready) {
+    /* A node that stays down on purpose brings no blocks, and systemctl must not wait for them. */
+    const bool is_ready =
+        agent->turn.started && (!agent->follow.blind || agent_is_in_maintenance(agent));
+    if (is_ready && !agent->instance.told_ready) {
         agent->instance.told_ready = true;
         agent->config.notify(agent->config.owner, "READY=1");
     }

@@ -140,8 +140,9 @@ static json_t *find_migration(const struct agent *agent, const struct agent_requ
         return nullptr;
     return json_refusal(COMMAND_REFUSED, "migrating",
                         "the new version has not opened its RPC, so it might be "
-                        "migrating the data: wait, or interrupt it with `stagger reboot --now%s`",
-                        guard_migrates_without_backup(agent) ? " --force" : "");
+                        "migrating the data: wait, or interrupt it with %s",
+                        guard_migrates_without_backup(agent) ? "`stagger reboot --now --force`"
+                                                             : "`stagger reboot --now`");
 }
 
 static json_t *find_lack_of_backup(const struct agent *agent, const struct agent_request *request)

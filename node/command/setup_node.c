@@ -7,6 +7,7 @@
 #include "node/base/shell.h"
 #include "node/base/stderr.h"
 #include "node/command/setup.h"
+#include "node/setup/access.h"
 #include "node/setup/instances.h"
 #include "proto/base/shown.h"
 #include "proto/base/url_secret.h"
@@ -242,14 +243,16 @@ static struct home_facts gather_facts(struct setup *setup)
 
 /* --- the answer --- */
 
-/* Gives a node that was read from its home alone the configured unit or container. */
+/* Gives a node that was read from its home alone the configured unit or container. Only root's
+ * configuration proves a unit, since `setup` opens that unit's journal to the agent's user. */
 static void recall_supervisor(struct setup *setup)
 {
     struct host_node *node = &setup->named;
     const enum runtime_keeper keeper = runtime_driver(setup->before)->keeper;
     const char *unit = settings_text(setup->before, SETTING_SYSTEMD_UNIT);
     const char *container = settings_text(setup->before, SETTING_DOCKER_CONTAINER);
-    if (keeper == KEEPER_UNIT && unit)
+    const bool is_trusted = access_find_controller(&setup->host, setup->config).uid == 0;
+    if (keeper == KEEPER_UNIT && unit && is_trusted)
         text_fit(node->unit, sizeof node->unit, "%s%s", unit,
                  strstr(unit, ".service") ? "" : ".service");
     if (keeper == KEEPER_CONTAINER && container)

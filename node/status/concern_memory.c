@@ -329,14 +329,19 @@ const char *concerns_describe_end(void *owner, enum message_kind kind, const cha
     return text;
 }
 
-/* Returns whether an ended concern's case is open again, so that it must not be called over. */
+/* Returns whether an ended concern must not be called over: its case is open again, or the node that
+ * it would call working has a different reason to be silent. */
 static bool has_concern_returned(const struct concern_memory *memory,
                                  const struct known_concern *ended)
 {
-    for (uint32_t i = 0; i < memory->count; i++)
-        if (memory->now[i].is_listed && memory->now[i].kind == ended->kind &&
-            strcmp(memory->now[i].about, ended->about) == 0)
+    for (const struct known_concern *one = memory->now; one < memory->now + memory->count; one++) {
+        if (!one->is_listed || one->kind != ended->kind)
+            continue;
+        const bool is_node_silent =
+            one->kind == MESSAGE_NODE && problem_get_row(one->case_of)->explains_silence;
+        if (is_node_silent || strcmp(one->about, ended->about) == 0)
             return true;
+    }
     return false;
 }
 

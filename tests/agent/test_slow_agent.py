@@ -160,6 +160,23 @@ def watch_command(world, *words):
     return finish(command)
 
 
+def test_the_service_starts_although_a_maintenance_hides_all_blocks(world):
+    path = str(world.net.home / "notify")
+    settings = world.in_its_hands() | PACE | {"chain.others": "none"}
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+        manager.bind(path)
+        manager.settimeout(120)
+        agent = world.agent(0, settings, NOTIFY_SOCKET=path).start()
+        while manager.recv(4096) != b"READY=1":
+            pass
+        status, said = agent.command("pause", "--force", "--reason", "a new disk", "--wait")
+        assert status == 0, said
+        agent.stop()
+        agent.start()
+        while manager.recv(4096) != b"READY=1":
+            pass
+
+
 def test_a_service_manager_that_reads_nothing_holds_up_nothing(world):
     path = str(world.net.home / "notify")
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:

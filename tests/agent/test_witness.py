@@ -225,6 +225,17 @@ class NoEvidence(Case):
         time.sleep(2 * 60)
         self.assertEqual(self.pages.read_text().count("spare-not-ruled-out"), 2)
 
+    def test_a_node_that_is_still_down_is_not_said_to_work_again(self):
+        self.pause_and_lose_witness()
+        self.expect_request_to_end("unpause")
+        self.spare.start(next_to_node=True)
+        self.connect_witness()
+        self.agent.command("unpause")
+        time.sleep(EVIDENCE_S)
+        status = self.agent.status()
+        self.assertNotIn("spare-not-ruled-out", [one["code"] for one in status["concerns"]])
+        self.assertNotIn("node", [one["kind"] for one in status["past"]])
+
     def test_a_start_without_the_key_ends_no_wait(self):
         self.pause_and_lose_witness()
         self.spare.start(next_to_node=True)

@@ -202,7 +202,7 @@ class Offline(Case):
         for part in ("2026-12-24T18:00:00Z", "A title", "More"):
             self.assertIn(part, text)
         self.assertEqual(shown["plan"]["resources"][0]["url"], "https://x/y,z")
-        many = " ".join(f"--resource sekai{i},https://x/{'y' * 200},v1,sha256:0" for i in range(30))
+        many = " ".join(f"--resource sekai{i},https://x/{'releases/' * 22},v1,sha256:0" for i in range(30))
         text = self.succeeds(f"tx submit-upgrade {OFFLINE.replace('--json', '')} --fee 100ukex --file plan.json --dry-run {many}").out
         self.assertRegex(text, r"(?m)^ *resources .{3900,}\.\.\.$")  # what is cut says so
 
