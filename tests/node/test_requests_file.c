@@ -129,8 +129,7 @@ static void owner_and_outcome_outlast_the_agent(void **state)
 {
     (void)state;
     uint64_t first = accept_request(REQUEST_OF_PLAN, REQUEST_INSTALL, "v \"2\"", true);
-    accept_request(REQUEST_OF_OPERATOR, REQUEST_INSTALL, "v3", true);
-    uint64_t second = accept_request(REQUEST_OF_AGREED_HEIGHT, REQUEST_RESTART, "", true);
+    uint64_t second = accept_request(REQUEST_OF_AGREED_HEIGHT, REQUEST_INSTALL, "v3", true);
     agent_load_record(agent);
     assert_int_equal(requests_find_latest(&agent->owner.requests, "v \"2\"")->id, first);
     assert_int_equal(requests_find(&agent->owner.requests, first)->stage, REQUEST_REPLACED);
