@@ -10,10 +10,11 @@ static const struct {
     const char *code, *clause;
     enum error_cause proven_by;
 } causes[HOST_CAUSE_COUNT] = {
-    [HOST_CAUSE_NONE] = {"", ""},
-    [HOST_CAUSE_OTHER] = {"other", "something has failed; its operator has the details"},
-    [HOST_CAUSE_ERROR] = {"node-error", "the node has failed with an error"},
-    [HOST_CAUSE_CRASH] = {"node-crash", "the node has crashed"},
+    [HOST_CAUSE_NONE] = {"", "", ERROR_UNKNOWN},
+    [HOST_CAUSE_OTHER] = {"other", "something has failed; its operator has the details",
+                          ERROR_UNKNOWN},
+    [HOST_CAUSE_ERROR] = {"node-error", "the node has failed with an error", ERROR_UNKNOWN},
+    [HOST_CAUSE_CRASH] = {"node-crash", "the node has crashed", ERROR_UNKNOWN},
     [HOST_CAUSE_NO_HANDLER] = {"no-handler", "the binary lacks the upgrade's handler",
                                ERROR_NO_HANDLER},
     [HOST_CAUSE_OLDER_THAN_DATA] = {"older-than-data", "the binary is older than the data",
@@ -31,10 +32,11 @@ static const struct {
                                 ERROR_SIGNER_AWAY},
     [HOST_CAUSE_WRONG_HASH] = {"wrong-hash", "the node computes a different hash than the chain",
                                ERROR_WRONG_HASH},
-    [HOST_CAUSE_REHEARSAL] = {"rehearsal-failed", "the rehearsal has failed"},
-    [HOST_CAUSE_UNFIT_BINARY] = {"binary-unfit", "the new binary is not fit to run there"},
-    [HOST_CAUSE_TURN] = {"turn-failed", "the installation or its trial has failed"},
-    [HOST_CAUSE_ROLLED_BACK] = {"rolled-back", "its operator has rolled it back"}};
+    [HOST_CAUSE_REHEARSAL] = {"rehearsal-failed", "the rehearsal has failed", ERROR_UNKNOWN},
+    [HOST_CAUSE_UNFIT_BINARY] = {"binary-unfit", "the new binary is not fit to run there",
+                                 ERROR_UNKNOWN},
+    [HOST_CAUSE_TURN] = {"turn-failed", "the installation or its trial has failed", ERROR_UNKNOWN},
+    [HOST_CAUSE_ROLLED_BACK] = {"rolled-back", "its operator has rolled it back", ERROR_UNKNOWN}};
 
 struct host_failure host_failure_read_quote(const char *quote)
 {
