@@ -230,11 +230,8 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
     if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
-        agent->core.memory.state == COORD_SETTLING) {
-        json_t *stuck = barred(agent);
-        return stuck ? stuck
-                     : reached("back", "in the set again, as the chain reports; blocks cannot be read");
-    }
+        agent->core.memory.state == COORD_SETTLING)
+        return reached("back", "in the set again, as the chain reports; blocks cannot be read");
     if (waiter->goal == GOAL_OUT && agent->follow.blind && agent_is_away(agent))
         return judge_out(agent, waiter); /* no block comes while its only source is stopped */
     if (!agent->turn.started || (agent->core.recovering && !agent_is_follower(agent)))
