@@ -217,6 +217,14 @@ static bool has_request_lacked_evidence(const struct agent *agent)
     return stage == WITNESS_PAGED || (stage == WITNESS_ENDED && !agent_hears_commands(agent));
 }
 
+/* Returns whether the chain has answered an unpause with the validator's place in the set. On a
+ * chain without a pause, the same state only means that the node is in sync: it can be in jail. */
+static bool has_chain_reported_return(const struct agent *agent)
+{
+    return !settings_watches_only(agent->settings) && !agent_is_follower(agent) &&
+           agent->core.memory.state == COORD_SETTLING;
+}
+
 static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *waiter)
 {
     if (waiter->releases_since.ms != 0)
@@ -229,8 +237,7 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
                       problem_describe(status_explain_ended_request(agent)).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
-    if (waiter->goal == GOAL_BACK && agent->follow.blind && !agent_is_follower(agent) &&
-        agent->core.memory.state == COORD_SETTLING)
+    if (waiter->goal == GOAL_BACK && agent->follow.blind && has_chain_reported_return(agent))
         return reached("back", "in the set again, as the chain reports; blocks cannot be read");
     if (waiter->goal == GOAL_OUT && agent->follow.blind && agent_is_away(agent))
         return judge_out(agent, waiter); /* no block comes while its only source is stopped */
