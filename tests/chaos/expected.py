@@ -3,6 +3,8 @@
 from collections.abc import Collection
 from pathlib import Path
 
+from .judge import HARMS
+
 EXPECTED = Path(__file__).with_name("expected.txt")
 Listed = set[tuple[str, str]]  # a story's name, and an invariant
 
@@ -20,6 +22,8 @@ def parse_expected(text: str, invariants: Collection[str]) -> Listed:
             raise ValueError(
                 f"line {number} is not a story's name followed by an invariant: {line}"
             )
+        elif words[1] in HARMS:
+            raise ValueError(f"line {number} expects harm, which has to be mended: {line}")
         elif not has_comment:
             raise ValueError(f"line {number} is not under a comment that says the fault: {line}")
         else:

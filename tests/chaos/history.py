@@ -1,7 +1,7 @@
 """What has happened in a story, as the harness has seen it. The judge reads nothing else. Times are
 seconds on the story's clock."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from typing import Any
 
@@ -123,6 +123,7 @@ class Run:
     chain: str = FIRST_CHAIN  # on which it has come to run
     serves_at: float = FOREVER  # when it has opened its RPC
     failed_at: float = FOREVER  # when its consensus has failed on a full disk; it keeps answering
+    has_exited: bool = False  # by itself and without a panic: at its halt-height, or for its signer
 
 
 @dataclass(frozen=True)
@@ -230,6 +231,9 @@ class Inventory:
     lost_files: list[str]  # that do not belong to stagger
     gains: list[str]  # what root has done for the node's user beyond that user's rights
     signing_state: SigningState = MISSING_STATE
+    live: Mark | None = None  # None: the live data are not whole
+    # all whole copies; only the live one if nothing has converted or ruined that
+    copies: tuple[Mark, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -281,6 +285,7 @@ class History:
     # the signing state lies in data/ under a name of its own, so nothing is installed
     refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
+    has_ailing_witness: bool = False  # which works outside of `stale_sources`, until an upgrade
     hides_signing: bool = False  # a remote signer has the signing state, or the chain rests
     has_word: bool = False  # chain.others is `none`
     lacks_witness: bool = False  # the node has a key file, and neither chain.others nor a group
@@ -349,6 +354,26 @@ class History:
     # time, who, text: the log of the whole story
     lines: list[tuple[float, str, str]] = field(default_factory=list)
 
+    def hide_agents_words(self) -> History:
+        """Returns it without the agent's log, its statuses, the output of commands, and all of a
+        message but its time and level."""
+
+        def hide_words(messages: list[Message]) -> list[Message]:
+            return [Message(one.at, "", one.level, "", one.is_end) for one in messages]
+
+        return replace(
+            self,
+            statuses=[],
+            lines=[],
+            messages=hide_words(self.messages),
+            webhook_messages=hide_words(self.webhook_messages),
+            end_state={},
+            replay_fault="",
+            handovers=[],
+            home_copies=[],
+            commands=[replace(command, output="", dry_runs=[]) for command in self.commands],
+        )
+
     def count_events(self, since: float, until: float, *kinds: Event) -> int:
         return sum(since <= at <= until and kind in kinds for at, kind in self.events)
 
@@ -376,6 +401,9 @@ class History:
 
     def find_run(self, at: float) -> Run | None:
         return next((run for run in self.runs if run.at <= at < run.ended_at), None)
+
+    def find_latest_run(self, at: float) -> Run:
+        return next((run for run in reversed(self.runs) if run.at <= at), self.runs[0])
 
     def format_time(self, at: float) -> str:
         seconds = round(at - self.began_at)

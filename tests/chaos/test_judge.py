@@ -26,7 +26,7 @@ from tests.chaos.history import (
     Version,
 )
 from tests.chaos.judge import INVARIANTS, judge
-from tests.chaos.judge.excuses import EXCUSES, hide_agents_words
+from tests.chaos.judge.excuses import EXCUSES
 from tests.chaos.network import BLOCK_S, UPGRADE_NAME
 from tests.chaos.story import Story, draw_general_story
 
@@ -133,7 +133,7 @@ def test_an_excuse_sees_nothing_that_the_agent_has_said(history):
         [Message(600, "care", "info", "all is well")],
     )
     change_statuses(history, 600, headline="all is well")
-    assert "all is well" not in repr(hide_agents_words(history))
+    assert "all is well" not in repr(history.hide_agents_words())
 
 
 def test_planned_work_may_send_two_messages_each_and_no_urgent_one(history):

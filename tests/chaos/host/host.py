@@ -327,6 +327,7 @@ class Host:
             history.makes_backups and self.drawn["state_file"] == "data/signed.json"
         )
         history.has_other_rpcs = self.drawn["others"] == "yes"
+        history.has_ailing_witness = self.source is not None
         history.hides_signing = self.drawn["remote_signer"] != "no" or self.network.chain.is_idle
         history.has_word = self.drawn["others"] == "none"
         witnessing = (self.drawn["others"], self.drawn["group"], self.drawn["remote_signer"])
@@ -646,16 +647,23 @@ class Host:
         )
 
     def take_inventory(self) -> None:
-        good = self.disks.has_good_data()
-        copies = 1 if good else sum(not mark.ruined_at for mark in self.disks.find_whole_copies())
+        marks = self.disks.read_marks()
+        live = marks["application.db"] if is_whole(marks) else None
+        good = live is not None and not live.ruined_at
+        # The search for copies is slow, and matters only while the live data are in doubt.
+        works = any(node.is_serving and node.version.works for node in self.nodes.list_running())
+        is_sound = live and good and (works or not live.format)
+        copies = [live] if live and is_sound else self.disks.find_whole_copies()
         self.history.inventories.append(
             Inventory(
                 now(),
-                good or is_whole(self.disks.read_marks()),
+                live is not None,
                 good,
-                copies,
+                1 if good else sum(not mark.ruined_at for mark in copies),
                 self.disks.list_lost_files(),
                 self.user.list_gains(),
                 self.disks.read_signing_state(),
+                live,
+                tuple(copies),
             )
         )

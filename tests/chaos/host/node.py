@@ -212,6 +212,7 @@ class Node:
     def exit_without_signer(self) -> None:
         """It is no panic, which would excuse a rollback."""
         self.nodes.recorder.log("node", f"{self.version.name} exits without its signer")
+        self.run.has_exited = True
         self.puppet.say(LAST_WORDS)
         self.puppet.tell("exit 1")
         pulse(self.nodes.stopping)
@@ -244,6 +245,7 @@ class Node:
             if not self.ignores_sigterm:
                 self.schedule_shutdown()
         elif line == f"!ended {HALTED_STATUS}":
+            self.run.has_exited = True
             self.puppet.tell(f"exit {HALTED_STATUS}")
             pulse(self.nodes.stopping)
         elif line.startswith("!ended"):

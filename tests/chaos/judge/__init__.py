@@ -2,7 +2,8 @@
 one, list it in INVARIANTS.
 
 An invariant says what is promised. Where the agent could not have kept the promise, the violation
-names an excuse of excuses.py.
+names an excuse of excuses.py. Above these promises stand the six invariants of harm/, which take
+no excuse.
 """
 
 from collections.abc import Callable, Iterable
@@ -17,6 +18,7 @@ from .eras import check_same_era
 from .facts import Violation, Violations
 from .group import check_group_keeps
 from .handover import check_handed_whole
+from .harm import HARMS, list_harms, list_reached_preconditions
 from .heights import check_halts_at_height
 from .installs import check_runs_installed
 from .jail import check_paged_before_jail
@@ -41,8 +43,19 @@ from .work import (
     check_work_hides_nothing,
 )
 
-# None: one host cannot violate it, and networks/judge.py checks it.
+__all__ = [
+    "HARMS",
+    "INVARIANTS",
+    "Verdict",
+    "Violation",
+    "judge",
+    "list_reached_preconditions",
+    "reach_verdict",
+]
+
+# None: harm/ checks it, or one host cannot violate it and networks/judge.py does.
 INVARIANTS: dict[str, Callable[[History], Violations] | None] = {
+    **dict.fromkeys(sorted(HARMS)),
     "one-signer": check_one_signer,
     "state-rises": check_state_rises,
     "held-down": check_held_down,
@@ -106,11 +119,12 @@ def reach_verdict(found: Iterable[tuple[str, Violation]]) -> Verdict:
 
 
 def judge(history: History) -> Verdict:
-    """The other invariants are about an agent that has its node, and a hand-over has none."""
+    """The other promises are about an agent that has its node, and a hand-over has none."""
     names = ("handed-whole", "no-crash") if history.handovers else INVARIANTS
-    return reach_verdict(
+    broken = [
         (name, violation)
         for name, check in INVARIANTS.items()
         if check and name in names
         for violation in check(history)
-    )
+    ]
+    return reach_verdict([*broken, *list_harms(history)])

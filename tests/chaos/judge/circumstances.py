@@ -1,8 +1,6 @@
 """The circumstances behind those excuses of excuses.py that take more than a line."""
 
-import re
 from dataclasses import dataclass
-from itertools import dropwhile, pairwise
 
 from ..history import (
     FOREVER,
@@ -15,6 +13,7 @@ from ..history import (
     Run,
 )
 from ..network import BLOCK_S, JAIL_WINDOW, UPGRADE_NAME
+from . import planned
 from .facts import (
     FORGIVEN_BLOCKS,
     SILENCE_S,
@@ -23,14 +22,12 @@ from .facts import (
     find_event,
     list_changes,
 )
+from .planned import SETTLED_BLOCKS
 
 DUE_S = 20  # from a plan's time until KIRA has halted
 FINAL_BLOCKS = 70  # after a halt, by which an attempt is final and the agent knows it
-SETTLED_BLOCKS = 10  # that a validator has signed, by which its turn is over
 UPGRADE_STEP_S = 30 * 60  # for which a step of an upgrade counts as progress
-WORKING_BLOCKS = 10  # a node that has missed so many in a row does not work
 LATE_BLOCKS = 3  # by which a chain can fall behind its pace in a slow round
-UNITS_S = {"s": 1, "m": 60, "h": 3600}
 
 
 @dataclass(frozen=True)
@@ -47,9 +44,7 @@ class Case:
         return self.history.find_commands(self.since, self.until, *starts)
 
     def find_latest_run(self, at: float) -> Run:
-        return next(
-            (run for run in reversed(self.history.runs) if run.at <= at), self.history.runs[0]
-        )
+        return self.history.find_latest_run(at)
 
     def count_signed(self, since: float, until: float) -> int:
         return sum(block.signed for block in self.history.find_blocks(since, until))
@@ -62,57 +57,8 @@ class Case:
 # --- what the operator has asked for ---
 
 
-def find_stop_for_maintenance(history: History, pause: Command) -> float:
-    """Returns when the node was stopped for this `pause`, or the command's own time if it was not.
-    A stop after further work belongs to that."""
-    further_work = [
-        command.at for command in history.find_commands(pause.at, FOREVER, "reboot", "rollback")
-    ]
-    further_work += [
-        at
-        for at, event in history.events
-        if event == Event.UPGRADE_HEIGHT_REACHED and at > pause.at
-    ]
-    stops = [
-        run.asked_to_stop_at
-        for run in history.runs
-        if pause.at <= run.asked_to_stop_at < min(further_work, default=FOREVER)
-    ]
-    return min(stops, default=pause.at)
-
-
-def find_end_of_maintenance(case: Case, pause: Command) -> float:
-    """`cancel` and a start by someone else end it only in some states, so they count once the
-    validator has signed steadily again. A start while the request still waits for its turn ends
-    nothing, and neither do a spare's signatures while this node is down."""
-    history, stopped_at = case.history, find_stop_for_maintenance(case.history, pause)
-    # A command can precede the pause within the same instant of the clock.
-    typed = history.find_commands(pause.at, FOREVER, "pause", "unpause", "reboot")
-    ends = [
-        command.ended_at
-        for command in dropwhile(lambda command: command is not pause, typed)
-        if command.status == 0 and (command.is_a("unpause") or "--end-maintenance" in command.line)
-    ]
-    if "--until-boot" in pause.line:
-        ends += [at for at, event in history.events if event == Event.HOST_BOOTED and at > pause.at]
-    doubts = [
-        command.at
-        for command in history.find_commands(
-            pause.at, FOREVER, "cancel", "forget", "tx unpause", "reboot --cancel"
-        )
-    ]
-    for at in doubts + [run.at for run in history.runs if run.at > stopped_at]:
-        blocks = history.find_blocks(at, FOREVER)
-        signed = [block.at for block in blocks if block.signed and history.find_run(block.at)]
-        ends += signed[SETTLED_BLOCKS:][:1]
-    return min(ends, default=FOREVER)
-
-
 def is_in_maintenance(case: Case) -> bool:
-    return any(
-        case.since <= find_end_of_maintenance(case, pause)
-        for pause in case.history.find_commands(0, case.until, "pause")
-    )
+    return planned.has_maintenance(case.history, case.since, case.until)
 
 
 def is_held(case: Case) -> bool:
@@ -139,88 +85,18 @@ def has_waived_budget(case: Case) -> bool:
 # --- planned work ---
 
 
-def find_expected_time(history: History, at: float) -> float:
-    """Returns the longest time that a request has asked for until then."""
-    requests = history.find_commands(0, at, "reboot", "pause")
-    typed = [re.search(r"--expected (\d+)([smh])", command.line) for command in requests]
-    times = [int(found[1]) * UNITS_S[found[2]] if found else history.expected_s for found in typed]
-    return max(times, default=history.expected_s)
-
-
-def was_working(history: History, at: float) -> bool:
-    return not all(block.missed for block in history.find_blocks(0, at)[-WORKING_BLOCKS:])
-
-
-def list_planned_stops(case: Case) -> list[float]:
-    """Returns when a working node was stopped for a request or an upgrade. A node can also end
-    by itself: at an upgrade's height, or after its validator has left the set for a maintenance."""
-    history, stops = case.history, []
-    for run in history.runs:
-        at = min(run.asked_to_stop_at, run.ended_at)
-        if not history.began_at <= at <= case.until:
-            continue
-        is_paused = is_in_maintenance(Case(history, at, at, run))
-        if at == run.asked_to_stop_at:
-            is_by_hand = history.count_events(at - 1, at, Event.NODE_STOPPED_BY_HAND)
-            is_planned = is_paused or not is_by_hand
-        else:
-            is_planned = is_paused and not run.panic and not history.find_blocks(0, at)[-1].in_set
-        if is_planned:
-            stops.append(at)
-    stops += [
-        run.at
-        for before, run in pairwise(history.runs)
-        if run.at <= case.until and before.version.software != run.version.software
-    ]
-    return [at for at in stops if was_working(history, at)]
-
-
-def extend_maintenance(case: Case, stopped_at: float, end: float) -> float:
-    """Returns the end of a maintenance after each `pause` that was repeated before it was overdue.
-    A longer time counts from the same stop."""
-    for command in case.history.find_commands(stopped_at, case.until, "pause"):
-        if command.status == 0 and command.at < end + SILENCE_S:
-            end = max(end, stopped_at + find_expected_time(case.history, command.at))
-    return end
-
-
-def find_end_of_work(case: Case, stopped_at: float) -> float:
-    """Returns until when the work that began with this stop is on time. A patch that ends a
-    maintenance on time gets its own time once, and so does a rollback of a working version."""
-    history = case.history
-    end = stopped_at + find_expected_time(history, stopped_at)
-    end = stopped_at + find_expected_time(history, min(end, case.until))
-    end = extend_maintenance(case, stopped_at, end)
-    for command in history.find_commands(stopped_at, min(end, case.until), "reboot", "cancel"):
-        ends_maintenance = command.target and "--end-maintenance" in command.line
-        undoes_good_version = command.is_rollback and case.find_latest_run(command.at).version.works
-        if ends_maintenance or undoes_good_version:
-            return command.at + find_expected_time(history, command.at)
-    return end
-
-
-def list_returns_from_spare(case: Case) -> list[float]:
-    """Returns the time of the first `unpause` for each spare, unless that was long silent."""
-    history = case.history
-    return [
-        command.at
-        for shift in history.shifts
-        for command in history.find_commands(shift.since, case.until, "unpause")[:1]
-        if was_working(history, command.at)
-    ]
-
-
 def is_within_turn(case: Case) -> bool:
     """Work explains silence only if the node worked when it was stopped. Its time counts from that
     stop. A maintenance also explains a node that is down while a spare signs."""
     in_maintenance = is_in_maintenance(case)
     if in_maintenance and case.history.shifts and case.count_signed(case.since, case.until):
         return True
-    begins = list_planned_stops(case) + list_returns_from_spare(case)
+    begins = planned.list_beginnings(case.history, case.until)
     if not begins:
         return False
     is_over = not in_maintenance and case.count_signed(max(begins), case.until) >= SETTLED_BLOCKS
-    return not is_over and case.until < find_end_of_work(case, max(begins)) + SILENCE_S
+    end = planned.find_end_of_work(case.history, max(begins), case.until)
+    return not is_over and case.until < end + SILENCE_S
 
 
 # --- the start gate ---

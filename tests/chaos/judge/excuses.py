@@ -201,20 +201,10 @@ EXCUSES = {
 }
 
 
-def hide_agents_words(history: History) -> History:
-    return replace(
-        history,
-        statuses=[],
-        lines=[],
-        messages=[],
-        end_state={},
-        commands=[replace(command, output="", dry_runs=[]) for command in history.commands],
-    )
-
-
 def excuse(
     history: History, since: float, until: float, *names: str, run: Run | None = None
 ) -> tuple[str, ...]:
     """Returns those of the named excuses that apply to this time."""
-    case = Case(hide_agents_words(history), since, until, run)
+    deeds = replace(history.hide_agents_words(), messages=[], webhook_messages=[])
+    case = Case(deeds, since, until, run)
     return tuple(name for name in names if EXCUSES[name].applies(case))

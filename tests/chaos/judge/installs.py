@@ -3,13 +3,9 @@ runs."""
 
 import re
 
-from ..history import FOREVER, Block, Event, History, Run, Status
+from ..history import FOREVER, Block, Event, History, Status
 from .excuses import excuse
 from .facts import Violation, Violations, list_lasting_faults
-
-
-def find_latest_run(history: History, at: float) -> Run:
-    return next(run for run in reversed(history.runs) if run.at <= at)
 
 
 def list_meanings(history: History, target: str, at: float) -> set[str]:
@@ -55,7 +51,7 @@ def find_false_version(history: History, status: Status, _: list[Block]) -> Viol
 def list_false_successes(history: History) -> Violations:
     for at, text in ((at, text) for at, who, text in history.lines if who == "agent"):
         if found := re.search(r"upgrade (\S+) has succeeded", text):
-            version = find_latest_run(history, at).version
+            version = history.find_latest_run(at).version
             if found[1] not in (
                 version.name,
                 version.software,
@@ -79,7 +75,7 @@ def list_false_successes(history: History) -> Violations:
             )
             meanings, version = (
                 list_meanings(history, trial.get("version") or "", at),
-                find_latest_run(history, at).version,
+                history.find_latest_run(at).version,
             )
             if meanings and version.name not in meanings:
                 yield Violation(
@@ -95,7 +91,7 @@ def check_runs_installed(history: History) -> Violations:
     yield from list_false_successes(history)
     for command in history.find_commands(0, FOREVER, "reboot"):
         if command.target and command.status == 0 and command.waits:
-            version = find_latest_run(history, command.ended_at).version
+            version = history.find_latest_run(command.ended_at).version
             meanings = {command.target} | list_meanings(
                 history, command.line.split("--to")[1].split()[0], command.ended_at
             )

@@ -20,6 +20,7 @@ from .history import (
     HALTING_KINDS,
     TRIAL_BLOCKS,
     ChainRecord,
+    Commit,
     Genesis,
     NetworkHistory,
     Upgrade,
@@ -64,9 +65,10 @@ class Chains:
     ) -> None:
         self.history, self.recorder = history, recorder
         shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
-        self.addresses = frozenset(
+        history.addresses = [
             read_address(FOLDER / f"node/{number}") for number in range(history.validators)
-        )
+        ]
+        self.addresses = frozenset(history.addresses)
         self.vote_file, self.set_file = (
             (FOLDER / "chain" / name).open("a+") for name in ("signed", "sets")
         )
@@ -151,6 +153,7 @@ class Chains:
             block.height,
             now(),
         )
+        self.history.commits.append(Commit(now(), block.members, block.signers))
         if halted := [upgrade for upgrade in self.history.upgrades if upgrade.halted_at < FOREVER]:
             self.note_proof(halted[-1], block)
         self.on_block(block)

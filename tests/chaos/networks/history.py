@@ -88,6 +88,7 @@ class HostRecord:
     is_validator: bool
     is_hidden: bool  # behind sentries
     history: History
+    witnesses: tuple[int, ...] = ()  # the numbers of the nodes of chain.others and of its group
     starts: list[Start] = field(default_factory=list)
     tryouts: list[Tryout] = field(default_factory=list)
     # the whole copies of its data at each inventory
@@ -107,6 +108,13 @@ class Vote:
     block: str
 
 
+@dataclass(frozen=True)
+class Commit:
+    at: float
+    members: frozenset[str]  # by their addresses
+    signers: frozenset[str]
+
+
 @dataclass
 class NetworkHistory(History):
     """Its log has the lines of all hosts. Everything else that concerns one host is in that host's
@@ -118,6 +126,8 @@ class NetworkHistory(History):
     chains: dict[str, ChainRecord] = field(default_factory=dict)
     present_chain: str = FIRST_CHAIN  # that has made the latest block
     upgrades: list[Upgrade] = field(default_factory=list)
+    commits: list[Commit] = field(default_factory=list)  # of all chains
+    addresses: list[str] = field(default_factory=list)  # of the validators, by their numbers
     double_votes: list[Vote] = field(default_factory=list)
     ending_began_at: float = FOREVER  # until then no person has helped
 

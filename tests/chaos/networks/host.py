@@ -80,6 +80,7 @@ class NetworkHost(Host):
             self.is_validator,
             bool(self.seat.peer.sentries),
             self.history,
+            (*self.seat.others, *self.cluster.layout.list_group(self.number)),
         )
         self.network_nodes = NetworkNodes(
             self.disks,

@@ -4,9 +4,11 @@ halts and the other hosts can show."""
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 
-from ..history import History, Period
+from ..history import History
 from ..judge import INVARIANTS, Verdict, reach_verdict
 from ..judge.facts import Violation, Violations
+from ..judge.harm import list_harms
+from ..judge.harm.scene import list_signing_shifts
 from ..judge.requests import ENDLESS_REQUEST, TURN_S
 from .history import HostRecord, NetworkHistory
 from .judge_hosts import (
@@ -72,18 +74,6 @@ def cut_history(history: History, until: float) -> History:
     )
 
 
-def cut_shift(history: NetworkHistory, host: HostRecord, shift: Period) -> Period:
-    """A spare keeps the version that the host had, so it signs nothing after a halt for a different
-    one."""
-    software = [run.version.software for run in host.history.runs if run.at <= shift.since][-1]
-    halts = [
-        upgrade.halted_at
-        for upgrade in history.upgrades
-        if upgrade.software != software and shift.since < upgrade.final_at
-    ]
-    return replace(shift, until=max(shift.since, min([shift.until, *halts])))
-
-
 def was_another_away(history: NetworkHistory, host: HostRecord, at: float) -> bool:
     """A small network lets one validator go at a time, so a request waits for the others."""
     return any(
@@ -95,9 +85,7 @@ def was_another_away(history: NetworkHistory, host: HostRecord, at: float) -> bo
 
 
 def judge_host(history: NetworkHistory, host: HostRecord) -> Iterator[tuple[str, Violation]]:
-    whole = replace(
-        host.history, shifts=[cut_shift(history, host, shift) for shift in host.history.shifts]
-    )
+    whole = replace(host.history, shifts=list_signing_shifts(history, host))
     early = cut_history(whole, find_first_break(history, host))
     for name, check_alone in INVARIANTS.items():
         if check_alone and name not in NOT_IN_NETWORKS:
@@ -120,4 +108,4 @@ def judge_network(history: NetworkHistory) -> Verdict:
         for host in history.hosts
         for name, violation in judge_host(history, host)
     ]
-    return reach_verdict(found)
+    return reach_verdict([*found, *list_harms(history)])
