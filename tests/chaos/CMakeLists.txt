@@ -1,7 +1,7 @@
 # The chaos test: see README.md.
 
 add_library(chaos_preload MODULE native/preload_time.c native/preload_files.c native/preload_hosts.c native/preload_memory.c
-    native/preload_moments.c native/preload_order.c native/preload_priority.c native/preload_random.c)
+    native/preload_bells.c native/preload_moments.c native/preload_order.c native/preload_priority.c native/preload_random.c)
 add_library(chaos_driver MODULE native/driver.c)
 add_executable(chaos_puppet native/puppet.c)
 foreach(target IN ITEMS chaos_preload chaos_driver chaos_puppet)

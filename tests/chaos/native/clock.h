@@ -20,6 +20,7 @@
 #ifndef STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 #define STAGGER_TESTS_CHAOS_NATIVE_CLOCK_H
 
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -48,11 +49,14 @@ struct clock_busy { /* a process that seems to use half of a processor for some 
     int64_t from_ns, until_ns;
 };
 
-/* A thread of ZeroMQ takes no signals, and waits on one epoll descriptor for its whole life. So
- * that descriptor tells whether it was woken. */
-struct clock_epoll {
-    int32_t process, file;
-    volatile int32_t is_waiting; /* on that descriptor, now; 0 for all other threads */
+/* An epoll descriptor that has an event whenever one of those has for which a thread waits
+ * (preload_bells.c). The driver keeps a copy. While that is silent and no one has sent a signal,
+ * the thread sleeps, which saves a look into /proc. */
+struct clock_bell {
+    int32_t process, file;       /* file -1: the thread waits for no descriptor */
+    int32_t serial;              /* rises with each new descriptor */
+    volatile int32_t is_waiting; /* for those descriptors, now */
+    volatile bool awaits_nudge;  /* it waits for a condition instead */
 };
 
 struct clock_shared {
@@ -68,11 +72,13 @@ struct clock_shared {
     volatile int64_t backup_s; /* for which the program under test works on each backup */
     volatile int64_t sync_ms;  /* for which it waits in each sync of a file or a folder */
     volatile int64_t step_count;
+    volatile uint32_t rests;                         /* rises when a thread is about to block */
+    volatile bool is_driver_asleep;                  /* until that happens */
+    volatile uint32_t nudges;                        /* rises when a condition is signalled */
     volatile int32_t holder;                         /* of the baton; 0: the harness */
     volatile int32_t is_ready[CLOCK_THREADS_MAX];    /* by thread: it waits here for the baton */
-    volatile bool is_polling[CLOCK_THREADS_MAX];     /* by thread: it waits in poll() */
     volatile int64_t deadline_ns[CLOCK_THREADS_MAX]; /* by thread; 0: none, or it has been woken */
-    struct clock_epoll epoll[CLOCK_THREADS_MAX];     /* by thread */
+    struct clock_bell bells[CLOCK_THREADS_MAX];      /* by thread */
     struct clock_busy busy[CLOCK_THREADS_MAX];       /* by process */
     struct clock_step steps[CLOCK_STEPS_MAX];
 };
@@ -86,8 +92,20 @@ pid_t get_own_thread(void);
 /* Returns once this thread has the baton, and whether it had to wait for that. Call it after
  * anything that can block. */
 bool await_baton(void);
-/* Does the same after a wait for a condition, and lets go of its mutex meanwhile. */
-void await_baton_without(pthread_mutex_t *mutex);
+/* These surround a wait for a condition. The second awaits the baton, and lets go of the mutex
+ * meanwhile. */
+void begin_condition_wait(void);
+void end_condition_wait(pthread_mutex_t *mutex);
+
+/* Tells the driver that this thread is about to block. */
+void announce_rest(void);
+
+/* Each tells the driver for what this thread is about to wait. The thread clears `is_waiting` of
+ * the result when it wakes up. */
+struct clock_bell *hang_bell_on_files(const struct pollfd *files, nfds_t count);
+struct clock_bell *hang_bell_on_epoll(int file);
+/* Closes the descriptor of a thread that ends. */
+void remove_own_bell(void);
 
 /* Returns a number that depends on all bits of both arguments (the finalizer of SplitMix64). */
 static inline uint64_t mix_bits(uint64_t state, uint64_t more)

@@ -3,6 +3,7 @@
  *
  * All processes of a story share one processor. If the driver finds every thread asleep and was not
  * interrupted while it checked, nothing is in flight between them. */
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -10,7 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -26,24 +29,30 @@
 #define TERMINALS_MAX 32
 #define YIELDS_BEFORE_SLEEP 20
 #define REPEATS_OF_YIELD_MAX 50
+#define REPORTS_AWAITED_MAX 4 /* before /proc has to tell whether a bell rings in vain */
 #define TURNS_MAX 1000000 /* at one instant; threads that need more keep each other busy for ever */
 #define NAP_NS (NS_PER_MS / 2)
+#define LONGEST_NAP_NS (4 * NS_PER_MS)
 #define SLICE_NS (NS_PER_MS / 10) /* the shortest that Linux allows */
 
 struct thread {
     int id, stat_file, wchan_file, syscall_file;
-    int epoll_file; /* a copy of that in its struct clock_epoll; -1: none */
-    bool was_epoll_copied, can_be_skipped;
+    int bell_file, bell_serial; /* a copy of that in its struct clock_bell; -1: none */
+    bool has_rung_in_vain;      /* since its latest turn */
+    uint32_t slept_at_nudges;   /* their count when /proc last showed it asleep */
 };
 
 static struct clock_shared *shared;
 static struct thread threads[LIVE_THREADS_MAX];
 static int thread_count, last_id = 1, settled_id = 1, loadavg_file, stamp_file;
+static int bells_file; /* an epoll descriptor with all bells */
+static uint64_t checks, rung_in_check[CLOCK_THREADS_MAX];
 static struct pollfd terminals[TERMINALS_MAX];
 static nfds_t terminal_count;
 static uint64_t draws;
-static long interruptions;   /* of the driver, after its latest yield or nap */
+static long interruptions;   /* of the driver, before the latest check */
 static bool is_one_runnable; /* a thread was woken or seen to run since then */
+static uint32_t rests_seen;  /* before the latest check */
 static int64_t patience_ns, lag_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
@@ -77,11 +86,10 @@ static void move_clock(int64_t to_ns)
     shared->step_count++;
 }
 
-/* Gives this process, and all that it starts, short slices of the processor. On new kernels a
- * yield can cost the rest of the slice, and the driver yields at each step of each thread. With
- * the usual slice, a story next to other work takes up to 40 times as long. With SCHED_BATCH a
- * thread that is woken does not interrupt the holder of the baton, which it could only wait for. */
-static void shorten_slices(void)
+/* Gives this process, and all that it starts, slices of the processor of this length; 0: the usual
+ * one. With SCHED_BATCH a thread that is woken does not interrupt the holder of the baton, which it
+ * could only wait for. */
+static void set_slices(uint64_t slice_ns)
 {
     struct {
         uint32_t size, policy;
@@ -92,7 +100,7 @@ static void shorten_slices(void)
     } attributes = {.size = sizeof attributes,
                     .policy = SCHED_BATCH,
                     .nice = getpriority(PRIO_PROCESS, 0),
-                    .slice_ns = SLICE_NS};
+                    .slice_ns = slice_ns};
     (void)syscall(SYS_sched_setattr, 0, &attributes, 0);
 }
 
@@ -107,9 +115,13 @@ int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int d
     (void)close(file);
     loadavg_file = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
     stamp_file = open(CLOCK_FILE ".stamp", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    if (shared == MAP_FAILED || loadavg_file < 0 || stamp_file < 0)
+    bells_file = epoll_create1(EPOLL_CLOEXEC);
+    if (shared == MAP_FAILED || loadavg_file < 0 || stamp_file < 0 || bells_file < 0)
         return -1;
-    shorten_slices();
+    /* Without a seed the driver yields at each step of each thread, and on new kernels a yield can
+     * cost the rest of the slice. With the usual one, a command next to other work takes up to 40
+     * times as long. */
+    set_slices(SLICE_NS);
     patience_ns = real_patience_ns;
     shared->grid_ns = grid_ns;
     shared->devnet_slowness = devnet_slowness;
@@ -121,6 +133,7 @@ int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int d
 void driver_set_seed(uint64_t seed)
 {
     shared->seed = seed;
+    set_slices(0);
 }
 
 static int open_thread_file(int id, const char *name)
@@ -157,7 +170,7 @@ static void find_new_threads(void)
                                 .stat_file = file,
                                 .wchan_file = open_thread_file(id, "wchan"),
                                 .syscall_file = open_thread_file(id, "syscall"),
-                                .epoll_file = -1};
+                                .bell_file = -1};
     }
 }
 
@@ -226,43 +239,69 @@ static int find_next_thread(void)
     return first;
 }
 
-/* Returns the descriptor on which a thread of ZeroMQ waits now, or a negative number. */
-static int find_epoll_file(struct thread *thread)
+static void drop_bell(struct thread *thread)
 {
-    const struct clock_epoll *epoll = &shared->epoll[thread->id];
-    if (!epoll->is_waiting)
-        return -1;
-    if (!thread->was_epoll_copied) {
-        int process = pidfd_open(epoll->process, 0);
-        thread->epoll_file = pidfd_getfd(process, epoll->file, 0);
-        thread->was_epoll_copied = true;
-        (void)close(process);
+    if (thread->bell_file >= 0) {
+        (void)epoll_ctl(bells_file, EPOLL_CTL_DEL, thread->bell_file, NULL);
+        (void)close(thread->bell_file);
     }
-    return thread->epoll_file;
+    thread->bell_file = -1;
 }
 
-/* Marks the threads that cannot change the next draw, provided that none was killed. Looking at
- * each in /proc would be a fifth of the cost of a story.
- *
- * - One that waits for the baton does nothing.
- * - One of ZeroMQ sleeps as long as its descriptor has no event, and one poll() tells that for all
- *   of them.
- * - One in poll() takes nothing from its descriptors before it has the baton. So it can report
- *   late, if it would lose this draw anyway. */
-static void mark_threads_to_skip(void)
+/* Gets a copy of the thread's bell, if that is new. */
+static void copy_bell(struct thread *thread)
 {
-    static struct pollfd files[LIVE_THREADS_MAX];
+    const struct clock_bell *bell = &shared->bells[thread->id];
+    if (!bell->is_waiting || bell->file < 0 || bell->serial == thread->bell_serial)
+        return;
+    drop_bell(thread);
+    int process = pidfd_open(bell->process, 0);
+    thread->bell_file = pidfd_getfd(process, bell->file, 0);
+    thread->bell_serial = bell->serial;
+    (void)close(process);
+    struct epoll_event event = {.events = EPOLLIN, .data.u32 = (uint32_t)thread->id};
+    if (epoll_ctl(bells_file, EPOLL_CTL_ADD, thread->bell_file, &event) != 0)
+        drop_bell(thread);
+}
+
+/* Notes which bells ring now. */
+static void listen_to_bells(void)
+{
+    static struct epoll_event events[LIVE_THREADS_MAX];
     for (int i = 0; i < thread_count; i++)
-        files[i] = (struct pollfd){.fd = find_epoll_file(&threads[i]), .events = POLLIN};
-    bool has_answered = poll(files, (nfds_t)thread_count, 0) >= 0;
-    int next = find_next_thread();
-    uint64_t lot_to_beat = next < 0 ? UINT64_MAX : draw_lot(threads[next].id);
-    for (int i = 0; i < thread_count; i++) {
-        int id = threads[i].id;
-        bool has_no_event = has_answered && files[i].fd >= 0 && files[i].revents == 0;
-        bool would_lose = shared->is_polling[id] && draw_lot(id) > lot_to_beat;
-        threads[i].can_be_skipped = shared->is_ready[id] || has_no_event || would_lose;
-    }
+        copy_bell(&threads[i]);
+    int count = epoll_wait(bells_file, events, LIVE_THREADS_MAX, 0); /* no signal ends it */
+    if (count < 0)
+        abort();
+    checks++;
+    for (int i = 0; i < count; i++)
+        rung_in_check[events[i].data.u32] = checks;
+}
+
+static bool is_ringing(const struct thread *thread)
+{
+    const struct clock_bell *bell = &shared->bells[thread->id];
+    return bell->is_waiting && bell->file >= 0 && rung_in_check[thread->id] == checks;
+}
+
+/* Returns whether the thread waits for the baton, for descriptors that have no event, or for a
+ * condition that no one can have signalled. */
+static bool is_resting(const struct thread *thread)
+{
+    const struct clock_bell *bell = &shared->bells[thread->id];
+    if (bell->awaits_nudge)
+        return thread->slept_at_nudges == shared->nudges;
+    bool can_be_heard = bell->is_waiting && (bell->file < 0 || thread->bell_file >= 0);
+    return shared->is_ready[thread->id] || (can_be_heard && !is_ringing(thread));
+}
+
+/* Returns whether a descriptor has woken a thread that has yet to report that. */
+static bool is_report_to_come(void)
+{
+    for (int i = 0; i < thread_count; i++)
+        if (is_ringing(&threads[i]) && !threads[i].has_rung_in_vain)
+            return true;
+    return false;
 }
 
 static void forget_thread(int place)
@@ -270,34 +309,63 @@ static void forget_thread(int place)
     (void)close(threads[place].stat_file);
     (void)close(threads[place].wchan_file);
     (void)close(threads[place].syscall_file);
-    (void)close(threads[place].epoll_file);
+    drop_bell(&threads[place]);
     threads[place] = threads[--thread_count];
 }
 
-/* Returns whether the next thread can be drawn. If none is ready or due, that means that all wait.
- * A thread that kills another passes the baton on, or has exited itself, so none was killed if the
- * holder simply waits. */
-static bool all_threads_wait(void)
+/* Returns the state of the thread that was woken last, as read_state() does. */
+static char read_holder_state(void)
 {
-    bool is_holder_waiting = false;
-    find_new_threads();
     for (int i = 0; i < thread_count; i++) {
-        int id = threads[i].id;
-        if (is_holder_waiting && threads[i].can_be_skipped)
+        if (threads[i].id != shared->holder)
+            continue;
+        if (shared->bells[threads[i].id].is_waiting)
+            return is_still_running(&threads[i]) ? 'R' : 'S';
+        return read_state(&threads[i]);
+    }
+    return '\0';
+}
+
+/* Looks into /proc for each thread, or only for those of which no bell tells. */
+static bool are_threads_asleep(bool trusts_bells)
+{
+    for (int i = 0; i < thread_count; i++) {
+        if (trusts_bells && is_resting(&threads[i]))
             continue;
         char state = read_state(&threads[i]);
         if (state == '\0') {
             forget_thread(i--);
         } else if (!strchr("STtZ", state)) {
             move_to_front(i);
-            is_one_runnable = state == 'R';
+            is_one_runnable = true;
             return false;
-        } else if (shared->seed && id == shared->holder && state == 'S' && !shared->is_ready[id]) {
-            is_holder_waiting = true;
-            mark_threads_to_skip();
+        } else {
+            threads[i].has_rung_in_vain |= trusts_bells && is_ringing(&threads[i]);
+            threads[i].slept_at_nudges = shared->nudges;
         }
     }
-    if (count_interruptions() != interruptions)
+    return true;
+}
+
+/* Returns whether all threads wait. No bell tells of a signal. But a thread that sends one passes
+ * the baton on, or has exited, and the harness calls driver_settle(). So none was sent if the
+ * holder simply waits. */
+static bool all_threads_wait(bool can_trust_bells, int tries)
+{
+    bool trusts_bells = can_trust_bells && !shared->is_ready[shared->holder];
+    if (trusts_bells) {
+        listen_to_bells();
+        is_one_runnable = tries < REPORTS_AWAITED_MAX && is_report_to_come();
+    }
+    if (trusts_bells && shared->holder != 0 && !is_one_runnable) {
+        char state = read_holder_state();
+        is_one_runnable = state == 'R';
+        trusts_bells = state == 'S';
+    }
+    if (is_one_runnable)
+        return false;
+    find_new_threads();
+    if (!are_threads_asleep(trusts_bells) || count_interruptions() != interruptions)
         return false;
     settled_id = last_id;
     return true;
@@ -307,35 +375,53 @@ static bool all_threads_wait(void)
  * long turn before. A look in /proc is of no use until then, and costs ten times as much. */
 static void yield_to_others(void)
 {
-    long before = interruptions;
-    int repeats = is_one_runnable ? REPEATS_OF_YIELD_MAX : 0;
-    do {
+    long before = count_interruptions();
+    for (int i = 0; i < REPEATS_OF_YIELD_MAX && count_interruptions() == before; i++)
         (void)sched_yield();
-        interruptions = count_interruptions();
-    } while (interruptions == before && repeats-- > 0);
 }
 
-static void take_nap(void)
+/* Sleeps until a thread announces a rest. Returns false if none has for so long: a thread can also
+ * exit, or block in a call that is not replaced. */
+static bool await_rest(int64_t patience)
 {
+    shared->is_driver_asleep = true;
+    long result = syscall(SYS_futex, &shared->rests, FUTEX_WAIT, rests_seen,
+                          &(struct timespec){.tv_nsec = patience});
+    shared->is_driver_asleep = false;
+    return result == 0 || errno != ETIMEDOUT;
+}
+
+/* Leaves the processor to the threads, and returns for how long it has napped. Without a seed, many
+ * of them run at once, and the rest of one says little. */
+static int64_t let_threads_run(int tries, int64_t napped_ns)
+{
+    if (shared->seed != 0) {
+        int64_t nap_ns = MIN(NAP_NS + napped_ns / 2, LONGEST_NAP_NS);
+        return await_rest(nap_ns) ? 0 : nap_ns;
+    }
+    if (tries < YIELDS_BEFORE_SLEEP) {
+        yield_to_others();
+        return 0;
+    }
     (void)nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
-    interruptions = count_interruptions();
+    return NAP_NS;
 }
 
 /* Returns false if the patience has run out. It counts the naps and not the time, which also passes
  * while a busy machine keeps the whole story waiting. */
-static bool wait_until_idle(void)
+static bool wait_until_idle(bool can_trust_bells)
 {
-    for (int tries = 0;; tries++) {
-        if (tries < YIELDS_BEFORE_SLEEP)
-            yield_to_others();
-        else
-            take_nap();
+    int64_t napped_ns = 0;
+    for (int tries = 0; napped_ns <= patience_ns; tries++) {
+        if (is_one_runnable)
+            napped_ns += let_threads_run(tries, napped_ns);
+        rests_seen = shared->rests;
         is_one_runnable = false;
-        if (all_threads_wait())
+        interruptions = count_interruptions();
+        if (all_threads_wait(can_trust_bells, tries))
             return true;
-        if (tries * NAP_NS > patience_ns)
-            return false;
     }
+    return false;
 }
 
 static int64_t find_next_deadline(int64_t next_ns)
@@ -351,12 +437,14 @@ static int64_t find_next_deadline(int64_t next_ns)
 static void wake_thread(int id)
 {
     shared->holder = id;
+    rests_seen = shared->rests;
     is_one_runnable = true;
     if (shared->is_ready[id]) {
         shared->is_ready[id] = 0;
         (void)syscall(SYS_futex, &shared->is_ready[id], FUTEX_WAKE, 1);
     } else {
         shared->deadline_ns[id] = 0;
+        shared->bells[id].is_waiting = shared->bells[id].awaits_nudge = false;
         (void)syscall(SYS_tkill, id, CLOCK_WAKE_SIGNAL);
     }
 }
@@ -372,8 +460,8 @@ static bool wake_next_thread(void)
                 wake_thread(threads[i].id);
     } else if (first >= 0) {
         draws++;
-        move_to_front(first);
-        wake_thread(threads[0].id);
+        threads[first].has_rung_in_vain = false;
+        wake_thread(threads[first].id);
     }
     return first >= 0;
 }
@@ -399,7 +487,7 @@ static void flush_terminals(void)
 static bool run_threads(void)
 {
     for (int turns = 0; turns < TURNS_MAX; turns++) {
-        if (!wait_until_idle())
+        if (!wait_until_idle(shared->seed != 0))
             return false;
         flush_terminals();
         if (!wake_next_thread())
@@ -412,7 +500,7 @@ static bool run_threads(void)
  * No thread gets the baton. */
 void driver_settle(void)
 {
-    (void)wait_until_idle();
+    (void)wait_until_idle(false);
 }
 
 /* Lets the story run until the descriptor `events` is readable or the time has come. Returns the

@@ -36,6 +36,15 @@ pid_t get_own_thread(void)
     return own_thread;
 }
 
+void announce_rest(void)
+{
+    story_clock->rests++;
+    if (!story_clock->is_driver_asleep)
+        return;
+    story_clock->is_driver_asleep = false;
+    (void)syscall(SYS_futex, &story_clock->rests, FUTEX_WAKE, 1);
+}
+
 static void wait_until_drawn(void)
 {
     pid_t thread = get_own_thread();
@@ -43,6 +52,7 @@ static void wait_until_drawn(void)
     is_waiting = true;
     do {
         story_clock->is_ready[thread] = 1;
+        announce_rest();
         while (story_clock->is_ready[thread])
             (void)syscall(SYS_futex, &story_clock->is_ready[thread], FUTEX_WAIT, 1, NULL);
     } while (story_clock->holder != thread); /* it was frozen when it was drawn */
@@ -78,7 +88,9 @@ static void *begin_thread(void *pointer)
     (void)await_baton();
     const struct beginning beginning = *(struct beginning *)pointer;
     free(pointer);
-    return beginning.function(beginning.argument);
+    void *result = beginning.function(beginning.argument);
+    remove_own_bell();
+    return result;
 }
 
 int pthread_create(pthread_t *restrict thread, const pthread_attr_t *restrict attributes,
@@ -130,6 +142,11 @@ int kill(pid_t process, int number)
     return result;
 }
 
+int killpg(pid_t group, int number)
+{
+    return kill(-group, number);
+}
+
 int pidfd_send_signal(int process, int number, siginfo_t *about, unsigned flags)
 {
     FIND_REAL(pidfd_send_signal);
@@ -150,18 +167,41 @@ WRAP(await_baton, pid_t, waitpid, (pid_t process, int *status, int options),
 WRAP(await_baton, int, pthread_join, (pthread_t thread, void **value), (thread, value))
 WRAP(await_baton, int, sem_wait, (sem_t * semaphore), (semaphore))
 
-/* The thread that has signalled the condition still runs, and can need the mutex. */
+/* --- conditions --- */
+
+static void count_nudge(void)
+{
+    if (story_clock)
+        story_clock->nudges++;
+}
+
+WRAP(count_nudge, int, pthread_cond_signal, (pthread_cond_t * condition), (condition))
+WRAP(count_nudge, int, pthread_cond_broadcast, (pthread_cond_t * condition), (condition))
+
 int pthread_cond_wait(pthread_cond_t *restrict condition, pthread_mutex_t *restrict mutex)
 {
     FIND_REAL(pthread_cond_wait);
+    begin_condition_wait();
     int result = real(condition, mutex);
-    await_baton_without(mutex);
+    end_condition_wait(mutex);
     return result;
 }
 
-void await_baton_without(pthread_mutex_t *mutex)
+void begin_condition_wait(void)
 {
-    if (!is_ordered() || story_clock->holder == get_own_thread())
+    if (!is_ordered())
+        return;
+    story_clock->bells[get_own_thread()].awaits_nudge = true;
+    announce_rest();
+}
+
+/* The thread that has signalled the condition still runs, and can need the mutex. */
+void end_condition_wait(pthread_mutex_t *mutex)
+{
+    if (!is_ordered())
+        return;
+    story_clock->bells[get_own_thread()].awaits_nudge = false;
+    if (story_clock->holder == get_own_thread())
         return;
     (void)pthread_mutex_unlock(mutex);
     (void)await_baton();

@@ -12,7 +12,6 @@
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/select.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -248,10 +247,10 @@ static int call_poll(void *arguments, const sigset_t *mask)
     const struct poll_arguments *given = arguments;
     if (!mask)
         return real(given->files, given->count, &(struct timespec){0}, NULL);
-    volatile bool *is_polling = &story_clock->is_polling[get_own_thread()];
-    *is_polling = true;
+    struct clock_bell *bell = hang_bell_on_files(given->files, given->count);
+    announce_rest();
     int result = real(given->files, given->count, NULL, mask);
-    *is_polling = false;
+    bell->is_waiting = 0;
     return look_with_baton(result, call_poll, arguments);
 }
 
@@ -300,29 +299,15 @@ struct epoll_arguments {
     int room;
 };
 
-/* Returns where this thread says that it waits on the descriptor. The driver sees that only for a
- * thread of ZeroMQ. */
-static struct clock_epoll *find_own_epoll(int file)
-{
-    static _Thread_local struct clock_epoll unseen, *own;
-    char name[16] = "";
-    if (own)
-        return own;
-    (void)prctl(PR_GET_NAME, name);
-    own = strstr(name, "ZMQbg/") ? &story_clock->epoll[get_own_thread()] : &unseen;
-    *own = (struct clock_epoll){.process = getpid(), .file = file};
-    return own;
-}
-
 static int call_epoll(void *arguments, const sigset_t *mask)
 {
     const struct epoll_arguments *given = arguments;
     if (!mask)
         return epoll_pwait(given->file, given->events, given->room, 0, NULL);
-    struct clock_epoll *own = find_own_epoll(given->file);
-    own->is_waiting = 1;
+    struct clock_bell *bell = hang_bell_on_epoll(given->file);
+    announce_rest();
     int result = epoll_pwait(given->file, given->events, given->room, -1, mask);
-    own->is_waiting = 0;
+    bell->is_waiting = 0;
     return look_with_baton(result, call_epoll, arguments);
 }
 
@@ -461,8 +446,9 @@ static int call_condition(void *arguments, const sigset_t *mask)
         return 0;
     condition_limit = FAR_FUTURE;
     (void)pthread_sigmask(SIG_SETMASK, mask, &before);
+    begin_condition_wait();
     (void)real(given->condition, given->mutex, &condition_limit);
-    await_baton_without(given->mutex);
+    end_condition_wait(given->mutex);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     return 0;
 }
