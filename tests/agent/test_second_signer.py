@@ -728,7 +728,9 @@ class Liar(Case):
         self.pause()
         self.proxy.changes["commit"] = add_signature
         self.world.until(lambda: len(forged) > 8, "the agent has read forged commits")
-        self.assertEqual(self.agent.command("unpause")[0], 0)
+        self.assertFalse((self.agent.dir / "signs-elsewhere").exists())
+        # A witness that lies shows nothing, so it takes the operator's word.
+        self.assertEqual(self.agent.command("unpause", "--force")[0], 0)
         self.await_signing()
 
     def test_a_status_proves_no_restart(self):

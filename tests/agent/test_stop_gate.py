@@ -67,7 +67,8 @@ def test_a_validator_with_a_third_can_patch_and_pause(world):
     world.net.next_blocks(10, 1)
     expect(agent, 0, "the chain halts", "pause --force --reason disk --wait")
     assert not world.net.pid(0)
-    expect(agent, 0, "", "unpause --wait")
+    # Of three validators, the witness has only one further node to confirm the halt.
+    expect(agent, 0, "", "unpause --force --wait")
     world.net.next_blocks(3, 1)
 
 

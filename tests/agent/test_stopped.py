@@ -82,13 +82,6 @@ class Maintenance(Case):
         self.assertEqual(self.agent.command("pause", "--force", "--reason", "work")[0], 0)
         self.assertEqual(self.agent.command("status", "--check")[0], 2)
 
-    def test_unpause_says_that_it_cannot_see_a_spare(self):
-        self.start_agent(self.world.in_its_hands(chain__others="none"))
-        begin_maintenance(self.agent)
-        status, said = self.agent.command("unpause", "--wait")
-        self.assertEqual(status, 0, said)
-        self.assertIn("not checked whether a spare signs", said)
-
     def test_a_node_without_rpc_is_seen_by_its_signing_state(self):
         self.start_agent(self.world.in_its_hands())
         begin_maintenance(self.agent)
@@ -139,7 +132,8 @@ class PausedValidator(Case):
 
     def test_the_alert_of_a_stray_node_outlasts_the_agent(self):
         self.start_agent(self.world.in_its_hands())
-        self.agent.command("pause", "--stop", "--force", "--reason", "work", "--wait")
+        words = ("pause", "--stop", "--force", "--reason", "work", "--wait")
+        self.agent.asked(lambda: self.agent.command(*words)[0] == 0, "the pause")
         start_stray_node(self.world)
         self.await_alert()
         self.agent.kill()

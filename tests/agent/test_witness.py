@@ -143,6 +143,9 @@ class Pause(Case):
         members = f"{self.net.urls[0]}, {self.net.urls[WITNESS]}"
         self.world.change(chain__others=None, group__members=members, group__trial="10s")
         self.await_signing()
+        self.agent.asked(
+            lambda: self.agent.status()["group"]["code"] != "group-slot", "a slot", 600
+        )
         self.pause()
         self.net.next_blocks(TEN_BLOCKS, 1)
         self.expect_return()

@@ -126,6 +126,7 @@ def check_unpause_next_to_spare(host: KiraHost, witness: SwitchableProxy) -> Non
     assert (host.find_node(), (host.home / STATE).read_text()) == (0, state)
     spare.terminate()
     spare.wait()
+    shutil.copy(host.net.dir / "spare" / STATE, host.home / STATE)  # as the page says
     host.type("unpause", "--force", "--wait")
     host.await_signing()
 

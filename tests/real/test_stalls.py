@@ -86,9 +86,11 @@ class Stalls(unittest.TestCase):
             time.sleep(AWAKE_S)
         ended_at = time.time() - AWAKE_S
         for name, agent in agents.items():
-            poll(lambda one=agent: have_pages_ended(one), "the ends are sent", END_S, 2)
-            for at, what, line in read_messages(agent):
-                print(f"  {name}, after {at - began_at:.0f} s: {what}: {line}", flush=True)
+            try:
+                agent.asked(lambda one=agent: have_pages_ended(one), "the ends are sent", END_S)
+            finally:
+                for at, what, line in read_messages(agent):
+                    print(f"  {name}, after {at - began_at:.0f} s: {what}: {line}", flush=True)
         for agent in agents.values():
             messages = read_messages(agent)
             self.assertEqual((messages[0][1], messages[-1][1]), ("critical begins", "info over"))

@@ -131,9 +131,9 @@ class Agent:
     def tail(self):
         return "\n".join(self.lines()[-20:])
 
-    def asked(self, question, what):
+    def asked(self, question, what, patience_s=None):
         try:
-            return poll(question, what)
+            return poll(question, what, patience_s)
         except AssertionError as error:
             raise AssertionError(f"{error}\n--- log\n{self.tail()}\n--- status\n{self.told()}") from None
 
