@@ -62,7 +62,7 @@ set(slow_tests
 
 # `sh tests/run.sh release` runs these tests, which get the second label `gate`.
 set(gate_tests
-    gate_peers chaos_mended chaos_mended_networks real_scenario_gaiad_tmkms real_reboot real_fork_return real_dcl real_first_day
+    gate_peers real_scenario_gaiad_tmkms real_reboot real_fork_return real_dcl real_first_day
     package_update_from_release test_released released_goes_on released_situations)
 
 # The environment, label and time limit that all tests share. The limit is for what hangs: others may keep the machine busy.

@@ -30,22 +30,24 @@ from .expected import EXPECTED, Listed, parse_expected
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, list_program_parts, name_ledger
 from .machine.sandbox import Unavailable
-from .pair_table import format_pairs, measure_share
 from .progress import Progress
 from .report import Report, format_log
 from .runner import SOURCE, Result, Runner
-from .series import Series, make_calm_series, make_seed_series, make_single_series
+from .series import (
+    Series,
+    make_calm_series,
+    make_seed_series,
+    make_single_series,
+    make_stored_series,
+)
 from .shrink import shrink
+from .stored_stories import STORIES_FILE, format_line
 from .story import Story
 from .summary import Summary
 from .updates import make_update_series
 
 SKIP = 77
-ALL_SEEDS = (
-    "1-3413,3431-3433,3501-3620,3701-3764,3801-3936,3951-3966,10001-10300,100001-100024,"
-    "200001-200020,400001-400018"
-)
-PAIRS_SHARE_MIN = 0.95  # of the possible ones, in a run of all seeds
+ALL_SEEDS = "1-2500"
 DEFAULT_BUILD = SOURCE / "build/dev"
 RULES = (*INVARIANTS, *CHECKS)  # all that a story can violate
 
@@ -66,7 +68,16 @@ def parse_options() -> argparse.Namespace:
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     stories = parser.add_mutually_exclusive_group(required=True)
-    stories.add_argument("--seeds", type=parse_seeds, help="such as 7, 1-2000 or 3,5,10-20")
+    stories.add_argument(
+        "--seeds", type=parse_seeds, help="such as 7, 1-2000 or 3,5,10-20; every tenth is a network"
+    )
+    stories.add_argument(
+        "--stored",
+        nargs="?",
+        const="*",
+        metavar="PATTERN",
+        help="the stories of stories.jsonl; such as 'network-*' or '*spare*'",
+    )
     stories.add_argument("--story", help="one story as JSON, as a failure prints it")
     stories.add_argument(
         "--calm",
@@ -145,17 +156,12 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument(
         "--twice",
         action="store_true",
-        help="play each story of --seeds or --story twice, and compare the logs",
+        help="play each story of --seeds, --stored or --story twice, and compare the logs",
     )
     parser.add_argument(
         "--no-shrink",
         action="store_true",
         help="do not shrink the first story of each kind of violation",
-    )
-    parser.add_argument(
-        "--pairs",
-        action="store_true",
-        help="print which pairs of work and happening were not reached, as --all does",
     )
     parser.add_argument(
         "--print-unlisted",
@@ -182,8 +188,8 @@ def parse_options() -> argparse.Namespace:
         parser.error(
             "--sample takes a number above 0, and needs --kills, --as-released or --updates"
         )
-    if options.twice and not (options.seeds or options.story):
-        parser.error("--twice needs --seeds or --story")
+    if options.twice and not (options.seeds or options.stored or options.story):
+        parser.error("--twice needs --seeds, --stored or --story")
     if options.jobs < 1:
         parser.error("--jobs takes a number above 0")
     return options
@@ -246,7 +252,12 @@ class Printer:
             if shrinks and key[0] in INVARIANTS and self.series[name].option != "--updates":
                 story = shrink(runner, self.find_story(name), key)
                 print("    shrunk to:", *story.describe().splitlines(), sep="\n        ")
-                print(f"    {self.format_command('--story', story.to_json())}", flush=True)
+                print(f"    {self.format_command('--story', story.to_json())}")
+                print(
+                    f"    once it is mended, name it and add it to {STORIES_FILE.name}:\n"
+                    f"    {format_line('NAME', story)}",
+                    flush=True,
+                )
 
     def print_verdict(self) -> None:
         if obsolete := self.report.list_obsolete_lines():
@@ -285,11 +296,13 @@ def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
         return [make_update_series(runner, make_release_runner(), options.updates, options.sample)]
     if options.calm is not None:
         return [make_calm_series(runner, options.calm)]
-    series = (
-        make_seed_series(runner, options.seeds)
-        if options.seeds
-        else make_single_series(runner, Story(**json.loads(options.story)))
-    )
+    if options.seeds:
+        series = make_seed_series(runner, options.seeds)
+    elif options.stored is not None:
+        series = make_stored_series(runner, options.stored)
+    else:
+        given = json.loads(options.story)  # which can be a whole line of stories.jsonl
+        series = make_single_series(runner, Story(**given.get("story", given)))
     return [repeat_series(runner, series) if options.twice else series]
 
 
@@ -323,7 +336,10 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     ledger = find_ledger(options, runner) if options.resume else None
     all_series = list_series(options, runner)
     if not any(series.stories for series in all_series):
-        sys.exit(f"no story has such a name; the names begin with one of {', '.join(CALM_STORIES)}")
+        beginnings = f"the names begin with one of {', '.join(CALM_STORIES)}"
+        sys.exit(
+            f"no story has such a name; {f'see {STORIES_FILE}' if options.stored else beginnings}"
+        )
     printer = Printer(options, all_series, report)
     play_campaign(all_series, report, Progress(sys.stderr), ledger, printer.print_result)
     print(
@@ -333,12 +349,7 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     runner.keep = None  # the files of a shrunk story would be mixed with those that were asked for
     printer.print_failures(runner, listed=True)
     printer.print_failures(runner, listed=False)
-    if options.pairs or options.all:
-        print(f"\n{format_pairs(report.collect_pairs())}")
     printer.print_verdict()
-    if options.all and measure_share(report.collect_pairs()) < PAIRS_SHARE_MIN:
-        print(f"fewer than {PAIRS_SHARE_MIN:.0%} of the possible pairs were reached")
-        return report.decide_status() or 1
     return report.decide_status()
 
 

@@ -1,19 +1,21 @@
-"""The calm stories of the two checks that need no invariant (comparisons.py). To add one, list it
-in CALM_STORIES."""
+"""Stories without accidents: those of `--calm`, and those of the two checks that need no invariant
+(comparisons.py). To add one of the latter, list it in CALM_STORIES."""
 
-import random
 from dataclasses import dataclass
 from typing import Any
 
-from .network import NETWORK_CHAINS
+from .draw import draw_host, draw_network, read_facts
+from .network import LATE_JAIL, NETWORK_CHAINS
 from .networks.dimensions import is_network
-from .networks.story import draw_hosts
-from .story import HOST_DIMENSIONS, Story, draw_general_story
+from .story import HOST_DIMENSIONS, Story
 
 ALL_CHAINS = ("kira", "dcl", "cosmos", "dcl-idle")
 HEIGHT_CHAINS = ("dcl", "cosmos")
 # that a story lasts at least, so that an agent that was killed has come to rest at its end
 REST_S = 300
+MIGRATION_S = 600
+# With any other value of these, a story would need further steps or more time to be completed.
+KEPT_PLAIN = ("old_unit", "sdk", "container", "group", "confirmation", "stale_source")
 
 
 @dataclass(frozen=True)
@@ -31,14 +33,14 @@ class CalmStory:
 
     def draw_host(self, seed: int) -> Story:
         """Returns the story with the host of a seed, in all the dimensions that it leaves open."""
+        own = self.story.host
+        needs = {name: (read_facts(self.story).get(name, ""),) for name in (*KEPT_PLAIN, *own)}
         if is_network(self.story):
-            return Story(draw_hosts(seed) | self.story.host, self.story.steps)
-        chain = (
-            {"chain": random.Random(f"{seed} calm chain").choice(self.chains)}
-            if self.chains
-            else {}
-        )
-        return Story(draw_general_story(seed).host | self.story.host | chain, self.story.steps)
+            return Story(
+                draw_network(seed, {**needs, "node_user": ("root",)}) | own, self.story.steps
+            )
+        host = draw_host(seed, {**needs, "chain": self.chains, "others": ("none", "yes")})
+        return Story(host, self.story.steps)
 
 
 def plan_step(name: str, wait: int = 0, **arguments: object) -> dict[str, Any]:
@@ -105,6 +107,49 @@ def list_stories_of_networks() -> dict[str, CalmStory]:
             )
         )
         for name, (kind, version) in upgrades.items()
+    }
+
+
+def list_calm_stories() -> dict[str, Story]:
+    """Returns stories without accidents. Each has a drill: two patches, a rollback and a
+    maintenance.
+
+    A validator's, for each chain and driver, goes on with two restarts of the agent, and on DCL and
+    Cosmos with an upgrade in which all nodes migrate for ten minutes. That is rightly critical on a
+    chain that jails after twelve. Sentries and groups have the drill alone, and the drivers take
+    turns."""
+
+    def list_steps(chain: str) -> list[dict[str, Any]]:
+        steps = [
+            drill,
+            plan_step("restart the agent", 300, seconds=0),
+            plan_step("restart the agent", 120, seconds=90),
+        ]
+        if chain in ("dcl", LATE_JAIL):
+            steps.append(plan_step("migrate the chain", 300, seconds=MIGRATION_S))
+        return [*steps, plan_step("do nothing", 2 * MIGRATION_S)]
+
+    drill, drivers = plan_step("run a drill", 0, seconds=70), list(HOST_DIMENSIONS["driver"])
+    stories = {
+        f"{chain}-{driver}": Story(
+            {"chain": chain, "driver": driver, "pager": "a command"}, list_steps(chain)
+        )
+        for chain in ("kira", "dcl", "dcl-idle", "cosmos", LATE_JAIL)
+        for driver in drivers
+    }
+    hosts = {
+        f"{role}-{chain}": host
+        for chain in ("kira", "dcl", "cosmos")
+        for role, host in (
+            ("sentry", {"chain": f"{chain}, sentry"}),
+            ("group", {"chain": chain, "group": "keeps one", "others": "yes"}),
+        )
+    }
+    return stories | {
+        name: Story(
+            host | {"driver": drivers[number % len(drivers)], "pager": "a command"}, [drill]
+        )
+        for number, (name, host) in enumerate(hosts.items())
     }
 
 

@@ -15,7 +15,7 @@ ROUND_STORIES = 200
 
 
 def play_in_rounds(all_series: list[Series], done: set[str]) -> Played:
-    """Each round takes its share of every series and range of seeds. Their costs differ much, and
+    """Each round takes its share of every series. Their costs differ much, and
     the time left is judged by the past."""
     waiting = [[name for name in series.stories if name not in done] for series in all_series]
     rounds = max(1, sum(map(len, waiting)) // ROUND_STORIES)

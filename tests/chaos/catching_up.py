@@ -1,5 +1,5 @@
 """Steps in which a node says that it needs an upgrade whose height its agent has not seen come.
-steps.py lists them."""
+step_table.py lists them."""
 
 import asyncio
 import json
@@ -19,7 +19,7 @@ PLAN_BLOCKS = 14
 TURN_S = 1500  # by which a requested patch has been started
 NOTICE_S = 60  # from the node's words to the start of the upgrade's version
 RETURN_S = 400  # from the first start of a version that keeps exiting to its rollback
-LIES = ("without a file", "of another height", "of another name", "in an earlier start")
+FAR_BLOCKS = 5000
 
 
 def word_need(name: str, height: int) -> str:
@@ -51,6 +51,16 @@ async def prepare_version(host: Host) -> Version:
         command = await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} {option}")
         assert command.status == 0, command.output
     return version
+
+
+async def prepare_without_plan(host: Host, leaves_file: bool) -> None:
+    """The operator prepares an upgrade that no one has proposed. The data can still have the
+    upgrade-info.json of an old one."""
+    if option := host.offer(host.create_version({"behaviour": "good"}, for_upgrade=True)):
+        await host.type(f"stagger upgrade prepare --name {UPGRADE_NAME} {option}")
+    if leaves_file and (HOME / "data").is_dir():
+        host.write_with_room(lambda: write_upgrade_info(host, "v1.4.0", 10))
+        host.cache.write_back()
 
 
 def count_starts(host: Host, version: Version, since: float) -> int:
@@ -112,7 +122,7 @@ async def catch_up_to_upgrade(host: Host, after_what: str, switches: bool) -> No
 async def pretend_to_need_upgrade(host: Host, lie: str) -> None:
     """A bad patch asks for the prepared upgrade, which the chain has not planned. It has to be
     undone like any other."""
-    height = host.network.height + 5000
+    height = host.network.height + FAR_BLOCKS
 
     async def pretend(node: Node) -> None:
         if node.version != patch:

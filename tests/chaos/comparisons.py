@@ -9,7 +9,6 @@ import hashlib
 import zlib
 from collections import Counter
 from collections.abc import Iterator
-from fnmatch import fnmatchcase
 from functools import partial
 from itertools import zip_longest
 
@@ -19,7 +18,7 @@ from .history import EndState, Event, History
 from .judge import Violation
 from .networks.dimensions import is_network
 from .runner import Result, Runner
-from .series import Played, Series, Stories, play_stories
+from .series import Played, Series, Stories, play_stories, select_stories
 from .story import Story
 
 # the last is that of updates.py
@@ -88,9 +87,7 @@ def list_differences(undisturbed: EndState, killed: EndState) -> Iterator[tuple[
 def choose_names(stories: Stories, pattern: str, sample: int | None) -> Stories:
     """Commas separate patterns. The sample is drawn by the names' hashes, so a new moment leaves
     the rest of it as it was."""
-    names = [
-        name for name in stories if any(fnmatchcase(name, part) for part in pattern.split(","))
-    ]
+    names = select_stories(stories, pattern)
     chosen = set(sorted(names, key=lambda name: hashlib.sha256(name.encode()).digest())[:sample])
     return {name: stories[name] for name in names if name in chosen}
 

@@ -13,7 +13,7 @@ from .history import FOREVER, MISSING_STATE, Event
 from .host.agent import CONFIG
 from .host.disks import HOME, USUAL_STATE_FILE, format_signing_state
 from .host.host import Host
-from .host.node import read_settings_writer
+from .host.node import NODE_SETTINGS, TYPO, read_settings_writer
 from .machine.clock import now
 from .network import UPGRADE_NAME
 from .spare import HOME as SPARE_HOME
@@ -105,6 +105,8 @@ def find_data_problem(host: Host) -> str:
         return "the data are unusable"
     if any(not file.read_text() for file in HOME.glob("data/upgrade-info.json")):
         return "upgrade-info.json is empty"
+    if TYPO in NODE_SETTINGS.read_text():
+        return "a backup has brought a mistyped setting back"
     if (writer := read_settings_writer()) and versions[writer].rank > rank:
         return "the settings are unusable"
     return (
@@ -123,6 +125,8 @@ async def repair_by_hand(host: Host, replaces_binary: bool) -> None:
             format_signing_state(0 if host.network.chain.has_sentry else host.network.height)
         )
     host.edit_node_settings('minimum-gas-prices = "0stake"\n')
+    if TYPO in (settings := NODE_SETTINGS.read_text()):
+        host.edit_node_settings(settings.replace(TYPO, ""), NODE_SETTINGS)
     if replaces_binary:
         host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
         host.driver.switch_by_hand(host.stage(host.create_version({"behaviour": "good"})))

@@ -1,4 +1,4 @@
-"""Steps with the habits of dcld. steps.py lists them."""
+"""Steps with the habits of dcld. step_table.py lists them."""
 
 import asyncio
 
@@ -19,7 +19,11 @@ async def let_chain_rest(host: Host, seconds: float) -> None:
 async def install_upgrade_early(host: Host) -> None:
     """The trustees approve an upgrade that is weeks away, and its binary is taken for a patch."""
     height = host.network.height + FAR_BLOCKS
-    assert await host.network.send_as_trustee(1, "submit-upgrade", "--height", str(height))
-    assert await host.network.send_as_trustee(2, "approve-upgrade")
+    for trustee, words in (
+        (1, ("submit-upgrade", "--height", str(height))),
+        (2, ("approve-upgrade",)),
+    ):
+        if not await host.network.send_as_trustee(trustee, *words):
+            return
     version = host.add_version("v1.6.1", UPGRADE_NAME, {"behaviour": "comes early"})
     await host.type(f"stagger reboot --to {host.stage(version)} --expected 2m")

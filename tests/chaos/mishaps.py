@@ -1,4 +1,4 @@
-"""Steps in which a source, a hook, a start or a file is not what it seems. steps.py lists them."""
+"""Steps in which a source, a hook, a start or a file is not what it seems. step_table.py lists them."""
 
 import asyncio
 
@@ -80,13 +80,13 @@ async def put_version_by_hand(host: Host, way: str, then: str) -> None:
             host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
             host.recorder.note(Event.VERSION_PUT_BY_HAND, new.name)
             if way == "copy" and host.history.driver != "docker":
-                host.driver.find_binary().unlink()
-                write_puppet(host.driver.find_binary(), new.name)
+                host.driver.find_binary().unlink(missing_ok=True)
+                host.write_with_room(lambda: write_puppet(host.driver.find_binary(), new.name))
                 host.history.targets |= {
                     target: new.name for target, name in host.history.targets.items() if name == old
                 }
             else:
-                host.driver.switch_by_hand(host.stage(new))
+                host.write_with_room(lambda: host.driver.switch_by_hand(host.stage(new)))
             host.cache.write_back()
             await host.start_node_by_hand()
     await host.type("stagger unpause --wait")

@@ -27,19 +27,13 @@ RULES = (
     "all: all, node: command",
     "all: all, failed: command",
 )
-QUIET_MINUTES = (0, 9, 60)  # nine end in the second outage
-SECOND_PROBLEMS = ("a failed turn", "a failing receiver")
-FAULTS = ("frozen", "hangs", "signs nothing")
-PAUSES_S = (66, 90, 114, 150, 200)  # the window of missed blocks is 120 seconds
+QUIET_MINUTES = (0, 9, 60)
 OUTAGE_S, LATER_OUTAGE_S = 130, 240
 ENDS_AFTER_S = 24  # the second problem, after the first outage
-AFTER_OK_S = (0, 20, 90, 420, 660)
-AFTER_SECOND_S = (60, 300, 540, 700)
 WEBHOOK_FAILS_S = OUTAGE_S + 120  # until status has calmed down
 LAST_S = 240
 STALL_S, AWAKE_S, STALLS = 30, 9, 5
 SIGNS_S = 7 * BLOCK_S  # too short to end the alert about missed blocks
-LONG_S = 1980  # the page is repeated once
 
 
 async def serve_webhook(
@@ -84,8 +78,14 @@ async def add_receiver(host: Host, rules: str, quiet_minutes: int) -> None:
         host.history.quiet_hours.append(Period(now(), now() + 60 * quiet_minutes))
         settings += f"quiet = {begin}-{end}\nurgent = signing away\n"
     CONFIG.write_text(CONFIG.read_text() + settings)
-    await host.type("systemctl restart stagger")
+    host.cache.write_back()
+    async with host.hands:
+        await host.type("systemctl restart stagger")
     await asyncio.sleep(5 * BLOCK_S)
+
+
+async def fail_webhook(host: Host, seconds: float) -> None:
+    host.history.webhook_failures.append(Period(now(), now() + seconds))
 
 
 async def fail_node(host: Host, fault: str, seconds: float) -> None:

@@ -1,5 +1,5 @@
-"""Names what is in progress on a host, and what happens at the same time. Most faults lie in such a
-pair; pair_table.py lists them all."""
+"""Names what is in progress on a host, so that a step can be aimed at it, and notes which step has
+met which work."""
 
 from typing import Any
 
@@ -30,7 +30,6 @@ ARMED_HEIGHT = "an armed height"
 OWN_WORK = ("a queued request", "a turn", "a trial", "a maintenance", ARMED_HEIGHT, "a restore")
 IN_PROGRESS = (*OWN_WORK, *dict.fromkeys(HALT_PHASES.values()), REOPENING)
 HEIGHT = "an upgrade's height"
-ARRIVALS = (HEIGHT, "the time of a rolling upgrade", "the halt of a switch", "the halt of a fork")
 QUEUED_STATES = ("IDLE", "JOINING", "WAITING")
 
 

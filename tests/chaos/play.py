@@ -15,7 +15,7 @@ from typing import Any
 from .end_state import read_end_state
 from .ending import bring_validator_back
 from .handover.host import HandOverHost
-from .handover.story import is_hand_over, tell_hand_over_story
+from .handover.play import is_hand_over, tell_hand_over_story
 from .history import History
 from .host.host import Host, wait_until
 from .machine.clock import Clock, ClockLoop, now
@@ -29,7 +29,8 @@ from .networks.history import NetworkHistory
 from .networks.play import tell_network_story
 from .pairs import IN_PROGRESS, name_happening
 from .recorder import Recorder
-from .steps import STEPS, kill_at_work
+from .step_table import find_kind
+from .steps import kill_at_work
 from .story import Story
 
 NETWORK_GRID_S = 3  # on which waits end; most of what a network costs is that its processes wake up
@@ -142,8 +143,8 @@ async def tell_story(story: Story, host: Host) -> None:
         host.recorder.log("story", f"step: {step['do']} {arguments or ''}")
         if "kill" in step and all(kill.done() for kill in kills):
             kills.append(host.processes.start_task(kill_at_work(host, **step["kill"])))
-        tasks.append(host.processes.start_task(STEPS[step["do"]].run(host, **arguments)))
-        if STEPS[step["do"]].is_awaited:
+        tasks.append(host.processes.start_task(find_kind(step).run(host, **arguments)))
+        if find_kind(step).is_awaited:
             await asyncio.wait_for(tasks[-1], 6 * STEPS_PATIENCE_S)
     await wait_until(lambda: all(task.done() for task in tasks), STEPS_PATIENCE_S, every_s=3)
     ended_at = now()

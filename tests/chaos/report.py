@@ -2,6 +2,7 @@
 status."""
 
 import re
+import statistics
 import textwrap
 from collections import Counter
 
@@ -74,9 +75,6 @@ class Report:
     def count_errors(self) -> int:
         return sum(bool(summary.error) for summary in self.summaries.values())
 
-    def collect_pairs(self) -> set[str]:
-        return {pair for summary in self.summaries.values() for pair in summary.pairs}
-
     def list_obsolete_lines(self) -> list[str]:
         """Returns the lines of expected.txt whose story was played, and has kept that invariant."""
         judged = {
@@ -109,7 +107,8 @@ class Report:
         )
         return (
             f"{format_table(reached)}\n\n"
-            f"{format_comparisons(sum(reached.values(), Counter()))}{count} stories; on average "
+            f"{format_comparisons(sum(reached.values(), Counter()))}{count} stories, with a median "
+            f"of {statistics.median(summary.steps for summary in summaries):g} steps; on average "
             f"{story_s / count / 60:.0f} minutes of a story in {processor_s / count:.1f} s of "
             f"processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag"
         )

@@ -43,8 +43,6 @@ class Result:
     history: History = field(default_factory=History)
     violations: dict[tuple[str, str], Violation] = field(default_factory=dict)
     reached: Counter[str] = field(default_factory=Counter)
-    # of what was in progress and what happened at the same time
-    pairs: set[str] = field(default_factory=set)
     excuses: set[str] = field(default_factory=set)
     error: str = ""  # of the harness
     lag_s: float = 0
@@ -75,7 +73,7 @@ def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result
     verdict = judge_network(history) if isinstance(history, NetworkHistory) else judge(history)
     result.violations, result.excuses = verdict.violations, verdict.excuses
     result.reached = sum(map(count_reached, hosts), Counter())
-    result.reached["stories"], result.pairs = 1, {pair for host in hosts for pair in host.pairs}
+    result.reached["stories"] = 1
     return result
 
 

@@ -5,9 +5,11 @@ from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from functools import partial
 
+from .calm import list_calm_stories
+from .draw import draw_story
 from .runner import Result, Runner
-from .seeds import draw_any_story
-from .story import Story, list_calm_stories
+from .stored_stories import STORED_STORIES
+from .story import Story
 
 Stories = dict[str, Story]  # by name
 Played = Iterator[tuple[str, Result]]  # in the order in which the stories end
@@ -37,19 +39,29 @@ def play_calm_stories(runner: Runner, stories: Stories) -> Played:
 
 def make_seed_series(runner: Runner, seeds: list[int]) -> Series:
     return Series(
-        {str(seed): draw_any_story(seed) for seed in seeds},
+        {str(seed): draw_story(seed) for seed in seeds},
         partial(play_stories, runner),
         "--seeds",
     )
 
 
-def make_calm_series(runner: Runner, pattern: str) -> Series:
-    stories = {
+def select_stories(stories: Stories, pattern: str) -> Stories:
+    """Commas separate patterns."""
+    return {
         name: story
-        for name, story in list_calm_stories().items()
+        for name, story in stories.items()
         if any(fnmatchcase(name, part) for part in pattern.split(","))
     }
-    return Series(stories, partial(play_calm_stories, runner))
+
+
+def make_stored_series(runner: Runner, pattern: str) -> Series:
+    return Series(
+        select_stories(STORED_STORIES, pattern), partial(play_stories, runner), "--stored"
+    )
+
+
+def make_calm_series(runner: Runner, pattern: str) -> Series:
+    return Series(select_stories(list_calm_stories(), pattern), partial(play_calm_stories, runner))
 
 
 def make_single_series(runner: Runner, story: Story) -> Series:

@@ -2,9 +2,11 @@
 
 from collections.abc import Iterator
 
+from .draw import list_unmet_needs
+from .needs import unwrap
 from .networks.dimensions import is_network
-from .networks.steps import NETWORK_STEPS
 from .runner import Runner
+from .step_table import find_kind
 from .story import Story
 
 RUNS_MAX = 40
@@ -17,23 +19,22 @@ def list_simpler(story: Story) -> Iterator[tuple[str, Story]]:
         return Story(story.host, [*story.steps[:index], *new, *story.steps[index + 1 :]])
 
     def keep_host(*names: str) -> Story:
+        kept = ("pager", *names, *["chain"] * is_network(story))
         return Story(
-            {name: value for name, value in story.host.items() if name in names}, story.steps
+            {name: value for name, value in story.host.items() if name in kept}, story.steps
         )
 
     for index, step in reversed(list(enumerate(story.steps))):
         yield f"without {step}", replace_step(index)
-    yield "plain host", keep_host("chain", "driver")
+    needed = {name for step in story.steps for name in find_kind(step).needs}
+    yield "plain host", keep_host("chain", "driver", *needed)
     for dimension in sorted({name.partition(" ")[2] for name in story.host if name[0].isdigit()}):
         yield (
             f"plain {dimension} on all hosts",
             keep_host(*(name for name in story.host if name.partition(" ")[2] != dimension)),
         )
     for name in story.host:
-        if name != "chain" or not (
-            is_network(story) or any(NETWORK_STEPS[step["do"]].chains for step in story.steps)
-        ):
-            yield f"plain {name}", keep_host(*(set(story.host) - {name}))
+        yield f"plain {name}", keep_host(*(set(story.host) - {name}))
     for index, step in enumerate(story.steps):
         yield (
             f"no kill in {step}",
@@ -42,7 +43,7 @@ def list_simpler(story: Story) -> Iterator[tuple[str, Story]]:
         flags = {
             name: False
             for name, value in step.items()
-            if value is True and NETWORK_STEPS[step["do"]].choices[name][0] is False
+            if value is True and unwrap(find_kind(step).options.get(name, [True])[0]) is False
         }
         version = (
             {
@@ -57,12 +58,15 @@ def list_simpler(story: Story) -> Iterator[tuple[str, Story]]:
 
 
 def shrink(runner: Runner, failing: Story, key: tuple[str, str]) -> Story:
+    """No simpler story may lack something that its steps need."""
     tried: set[str] = set()
     while len(tried) < RUNS_MAX:
         candidates = [
             (name, story)
             for name, story in list_simpler(failing)
-            if name not in tried and story != failing
+            if name not in tried
+            and story != failing
+            and list_unmet_needs(story) <= list_unmet_needs(failing)
         ][: runner.jobs]
         if not candidates:
             break

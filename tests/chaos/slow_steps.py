@@ -1,19 +1,17 @@
 """Steps of a host that is overloaded: its agent gets no time, and its node and binaries are slow.
-steps.py lists them."""
+step_table.py lists them."""
 
 import asyncio
-import contextlib
 import signal
 from typing import Any
 
-from .history import FOREVER, Period
+from .history import Period
 from .host.host import Host, wait_until
 from .host.outages import freeze_node
 from .machine.clock import now
 from .mishaps import provoke_restart
-from .network import BASE_PORT
 from .pace_steps import TURN_S, patch_behind_proxy
-from .recurring import Proxy, connect_agent_to_proxy
+from .recurring import provide_proxy
 
 STALLS_S = (45, 5, 12, 33, 70, 120)
 REQUESTS = ("nothing", "reboot", "reboot --expected 1m", "a patch")
@@ -47,29 +45,13 @@ async def stall_host(host: Host, seconds: float, request: str) -> None:
     await asyncio.gather(freeze_node(host, seconds), stall_agent(host, seconds, request))
 
 
-class LateProxy(Proxy):
-    """Holds back each answer of the node for `delay_s`. The node itself keeps signing."""
-
-    delay_s = 0.0
-
-    async def carry_answers(
-        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-    ) -> None:
-        with contextlib.suppress(OSError), contextlib.closing(writer):
-            while data := await reader.read(1 << 20):
-                if self.delay_s and data.startswith(b"HTTP/"):
-                    await asyncio.sleep(self.delay_s)
-                writer.write(data)
-
-
 async def answer_late(host: Host, delay_s: float, seconds: float, request: str) -> None:
     """The node's answers come late for so many seconds. The request is typed after half of them."""
-    if host.history.late_answers:
+    proxy = await provide_proxy(host)
+    if proxy.delay_s:
         return
-    host.history.late_answers.append(period := Period(FOREVER))
-    proxy = LateProxy(BASE_PORT + host.network.own_number)
-    await connect_agent_to_proxy(host, proxy)
-    proxy.delay_s, period.since = delay_s, now()
+    proxy.delay_s = delay_s
+    host.history.late_answers.append(period := Period(now()))
     try:
         await asyncio.sleep(seconds / 2)
         host.processes.start_task(provoke_restart(host, request))
@@ -81,6 +63,15 @@ async def answer_late(host: Host, delay_s: float, seconds: float, request: str) 
 async def slow_down_first_tries(host: Host, seconds: float) -> None:
     """From now on, a binary that has never run needs so many seconds before it prints anything."""
     host.nodes.first_try_s = seconds
+
+
+async def slow_down_disk(host: Host, sync_s: float, seconds: float) -> None:
+    """For so many seconds, each sync of stagger takes `sync_s`."""
+    host.clock.set_sync_time(sync_s)
+    try:
+        await asyncio.sleep(seconds)
+    finally:
+        host.clock.set_sync_time(0)
 
 
 async def patch_on_slow_disk(

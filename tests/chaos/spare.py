@@ -14,7 +14,7 @@ from pathlib import Path
 
 from .history import FOREVER, Event, Period
 from .host.host import Host, wait_until
-from .host.outages import OUTAGES
+from .host.outages import OUTAGES, is_in_outage
 from .host.source import copy_home, write_peers
 from .machine.clock import now
 from .machine.processes import Process
@@ -34,6 +34,14 @@ def prepare_home(host: Host) -> None:
     host.user.give_tree(HOME)
 
 
+def has_spare(host: Host) -> bool:
+    return any(shift.until == FOREVER for shift in host.history.shifts)
+
+
+def is_serving(host: Host) -> bool:
+    return any(node.is_serving for node in host.nodes.list_running())
+
+
 def is_taken_back(host: Host, since: float) -> bool:
     """Returns whether the host's node is about to sign, or the operator has confirmed that the
     spare is gone."""
@@ -42,7 +50,7 @@ def is_taken_back(host: Host, since: float) -> bool:
         for command in host.history.find_commands(since, FOREVER, "unpause", "reboot")
         if command.status == 0
     ]
-    return bool(released) or any(node.is_serving for node in host.nodes.list_running())
+    return bool(released) or is_serving(host)
 
 
 @contextlib.contextmanager
@@ -71,11 +79,14 @@ def start_spare(host: Host) -> Iterator[Process]:
         host.recorder.log("spare", "stops")
 
 
-async def sign_for(host: Host, seconds: float, yields: bool = True) -> None:
+async def sign_for(host: Host, seconds: float, yields: bool = True, is_new: bool = True) -> None:
+    """There is one spare, so this does nothing while that runs."""
+    if has_spare(host):
+        return
+    if is_new:
+        prepare_home(host)
     with start_spare(host) as process:
-        await wait_until(
-            lambda: yields and any(node.is_serving for node in host.nodes.list_running()), seconds
-        )
+        await wait_until(lambda: yields and is_serving(host), seconds)
     await process.wait()
 
 
@@ -97,28 +108,31 @@ async def take_node_down(host: Host, cause: str) -> bool:
 async def let_spare_sign(host: Host, cause: str, seconds: float, restarts: bool) -> None:
     """If the spare restarts, it is away for two minutes in the middle."""
     began_at = now()
-    if any(shift.until == FOREVER for shift in host.history.shifts) or not await take_node_down(
-        host, cause
-    ):
+    if has_spare(host) or not await take_node_down(host, cause):
         return
-    prepare_home(host)
     await sign_for(host, seconds)
     if restarts:
         await asyncio.sleep(AWAY_S)
         if not is_taken_back(host, began_at):
+            await sign_for(host, seconds, is_new=False)
+
+
+async def start_spare_when_down(host: Host, notice_s: float, seconds: float) -> None:
+    """The operator starts the spare `notice_s` after his node has gone down, whatever the reason."""
+    if await wait_until(lambda: not is_serving(host), AWAY_S):
+        await asyncio.sleep(notice_s)
+        if not is_serving(host):
             await sign_for(host, seconds)
 
 
 async def fail_over(host: Host, outage: str, seconds: float, overlap_s: float) -> None:
     """The outage lasts so many seconds, and the spare keeps signing for a while after it."""
-    if any(shift.until == FOREVER for shift in host.history.shifts) or not any(
-        node.is_serving for node in host.nodes.list_running()
-    ):
+    if has_spare(host) or not is_serving(host) or is_in_outage(host):
         return
 
     async def take_over() -> None:
         await asyncio.sleep(NOTICE_S)
-        prepare_home(host)
-        await sign_for(host, seconds - NOTICE_S + overlap_s, yields=False)
+        if is_in_outage(host) or not is_serving(host):
+            await sign_for(host, seconds - NOTICE_S + overlap_s, yields=False)
 
     await asyncio.gather(OUTAGES[outage](host, seconds), take_over())

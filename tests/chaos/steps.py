@@ -1,72 +1,23 @@
-"""What can happen in a story: the operator's actions, and accidents. To add one, write a function
-and list it in STEPS.
-
-Each step runs as a task of its own, so that later steps fall into the middle of it. Its arguments
-are drawn from its choices.
-"""
+"""The operator's actions and the plain accidents. step_table.py lists them."""
 
 import asyncio
 import re
 import signal
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable
 from typing import Any
 
-from . import (
-    catching_up,
-    height_steps,
-    idle_steps,
-    mishaps,
-    pace_steps,
-    pages,
-    recurring,
-    slow_steps,
-    troubles,
-)
 from .ending import follow_advice, repair_by_hand
-from .handover import copies
-from .handover import steps as handover
-from .history import FOREVER, Actor, Event, Version
+from .history import FOREVER, Actor, Command, Event, Version
 from .host.agent import CONFIG
 from .host.driver_process import TREE
-from .host.full_disk import fill_disk_for
-from .host.hooks import HEALTH, HOOKS
 from .host.host import Host, wait_until
 from .host.node import APP_SETTINGS, Panic
-from .host.outages import OUTAGES
 from .machine.processes import Output
-from .moments import kill_agent_at
-from .network import UPGRADE_NAME, VOTING
+from .network import UPGRADE_NAME
 from .skip import follow_skip
-from .spare import fail_over, let_spare_sign
-from .undo import TASKS, compare_dry_runs, roll_back, type_rollback
-from .unpause_steps import boot_crashing_node_next_to_spare, unpause_next_to_spare
-from .votes import withdraw_plan
+from .undo import type_rollback
 
 Drawn = dict[str, Any]
-COMMANDS = (
-    "reboot",
-    "reboot --expected 1m",
-    "reboot --expected 1m --wait",
-    "reboot --end-maintenance",
-    "reboot --cancel",
-    "cancel",
-    "cancel",
-    "cancel --restore",
-    "unpause",
-    "unpause --wait",
-    "hold",
-    "unhold",
-    "backup tidy",
-    "backup list",
-    "backup make",
-    "backup restore latest",
-    "backup abandon",
-    "signing-state restore",
-    "upgrade go",
-    "explain",
-    "status",
-)
 # after one of them, the operator no longer trusts that the node stays down
 ENDING_COMMANDS = ("unpause", "reboot", "cancel")
 AGENT_SETTINGS = (
@@ -151,6 +102,13 @@ async def unpack_snapshot(host: Host, choice: int) -> None:
     host.cache.write_back()
 
 
+async def bring_snapshot_and_version(host: Host, choice: int) -> None:
+    await unpack_snapshot(host, choice)
+    host.recorder.note(Event.BINARY_CHANGED_BY_HAND)
+    host.driver.switch_by_hand(host.stage(host.create_version({"behaviour": "good"})))
+    host.cache.write_back()
+
+
 async def make_backup(host: Host, choice: int) -> None:
     await host.type("stagger backup make")
 
@@ -186,6 +144,7 @@ async def run_node_in_terminal(host: Host, choice: int) -> None:
 WORK: dict[str, Callable[[Host, int], Awaitable[None]]] = {
     "nothing": do_nothing,
     "snapshot": unpack_snapshot,
+    "a snapshot and a version": bring_snapshot_and_version,
     "make a backup": make_backup,
     "restore a backup": restore_backup,
     "run the node in a terminal": run_node_in_terminal,
@@ -230,6 +189,14 @@ async def work_without_agent(
         if starts_node:
             await host.start_node_by_hand()
         await host.start_agent()
+
+
+async def stop_node_for(host: Host, seconds: float) -> None:
+    """The operator stops the node and starts it again, without a word to the agent."""
+    async with host.hands:
+        await host.stop_node_by_hand()
+        await asyncio.sleep(seconds)
+        await host.start_node_by_hand()
 
 
 async def replace_failed_version(host: Host) -> None:
@@ -361,9 +328,9 @@ async def let_agent_switch(host: Host) -> None:
     await asyncio.sleep(20)
 
 
-async def insist(host: Host, line: str) -> None:
+async def insist(host: Host, line: str) -> Command:
     """Types a command until it has ended by itself, and does what its refusal asks for. UPGRADE.md,
-    "At an agreed height"."""
+    "At an agreed height". Returns the last try."""
     for _ in range(5):
         command = await host.type(line)
         if command.refused and re.search(r"Restart=|--stays-down", command.output):
@@ -372,8 +339,9 @@ async def insist(host: Host, line: str) -> None:
         elif command.refused and "upgrade.at_height = yes" in command.output:
             await let_agent_switch(host)
         elif command.status == 0 or command.refused:
-            return
+            break
         await asyncio.sleep(5)
+    return command
 
 
 async def insist_on_version(host: Host, version: Drawn) -> None:
@@ -383,12 +351,14 @@ async def insist_on_version(host: Host, version: Drawn) -> None:
 
 
 async def insist_on_maintenance(host: Host, seconds: float) -> None:
-    await insist(host, "stagger pause --reason work --expected 3m --wait")
-    if host.history.commands[-1].status == 0 and await host.stop_node_by_hand():
+    async with host.hands:
+        paused = await insist(host, "stagger pause --reason work --expected 3m --wait")
+        if paused.status != 0 or not await host.stop_node_by_hand():
+            return
         host.recorder.note(Event.NODE_STOPPED_FOR_MAINTENANCE)
         await asyncio.sleep(seconds)
         await host.start_node_by_hand()
-        await insist(host, "stagger unpause --wait")
+    await insist(host, "stagger unpause --wait")
 
 
 async def run_drill(host: Host, seconds: float) -> None:
@@ -461,299 +431,3 @@ async def jail_validator(host: Host) -> None:
 async def afflict_member(host: Host, member: int, ailment: str, seconds: float) -> None:
     if host.members:
         await host.members[member].suffer(ailment, seconds)
-
-
-@dataclass(frozen=True)
-class StepKind:
-    run: Callable[..., Coroutine[Any, Any, None]]
-    weight: int
-    # the first of each is the plainest
-    choices: dict[str, Sequence[Any]] = field(default_factory=dict)
-    draws_version: bool = False
-    chains: tuple[str, ...] = ()  # on which it can happen; none: on all
-    is_awaited: bool = False  # the story continues only after its end
-
-
-SELDOM = (False, False, False, False, True)
-WORK_CHOICES: dict[str, Sequence[Any]] = {
-    "work": (*WORK, "snapshot", "restore a backup"),
-    "choice": range(12),
-}
-OCCASIONS = ("a patch", "reboot --now", "reboot --expected 1m", "nothing")
-STALL_CHOICES: dict[str, Sequence[Any]] = {
-    "seconds": slow_steps.STALLS_S,
-    "request": ("nothing", "nothing", *slow_steps.REQUESTS),
-}
-STEPS = {
-    "install": StepKind(
-        install_version,
-        30,
-        {
-            "options": (
-                "--expected 1m",
-                "--expected 1m --wait",
-                "--expected 2m",
-                "",
-                "--wait",
-                "--expected 1m --wait",
-                "--expected 1m",
-                "--expected 1m --no-budget",
-            ),
-            "in_place": SELDOM,
-            "twice": SELDOM,
-        },
-        draws_version=True,
-    ),
-    "install an earlier version": StepKind(install_earlier_version, 3, {"back": (1, 0, 2)}),
-    "type": StepKind(type_command, 14, {"command": COMMANDS, "twice": SELDOM}),
-    "type what status shows": StepKind(type_what_status_shows, 6, {"times": (1, 4, 8)}),
-    "edit the agent's settings": StepKind(edit_agent_settings, 2, {"text": AGENT_SETTINGS}),
-    "edit the node's settings": StepKind(edit_node_settings, 1),
-    "restart the agent": StepKind(restart_agent, 4, {"seconds": (0, 5, 90)}),
-    "maintain": StepKind(
-        maintain,
-        9,
-        {
-            **WORK_CHOICES,
-            "seconds": (20, 90, 240),
-            "end": ("start and unpause", "unpause", "boot", "forget"),
-        },
-    ),
-    "work without the agent": StepKind(
-        work_without_agent, 8, {**WORK_CHOICES, "seconds": (1, 30), "starts_node": (True, False)}
-    ),
-    "kill the agent": StepKind(kill_agent, 6),
-    "kill the node": StepKind(troubles.kill_node, 4),
-    "kill the commands": StepKind(kill_commands, 1),
-    "crash the host": StepKind(crash_host, 4, {"seconds": (20, 90)}),
-    "halt the chain": StepKind(halt_chain, 4, {"seconds": (45, 200, 700)}),
-    "upgrade the chain": StepKind(
-        upgrade_chain,
-        6,
-        {"blocks": (15, 40), "prepared": (True, True, True, False)},
-        draws_version=True,
-        chains=("dcl", "cosmos"),
-    ),
-    "afflict a member": StepKind(
-        afflict_member,
-        0,
-        {
-            "member": (1, 0),
-            "seconds": (8, 60, 400, 850),
-            "ailment": (
-                "is down",
-                "is down",
-                "hangs",
-                "is stuck",
-                "lags",
-                "catches up",
-                "has a wrong clock",
-                "is not connected",
-            ),
-        },
-    ),
-    "jail the validator": StepKind(jail_validator, 3, chains=("cosmos",)),
-    # Without a weight, a step is never drawn for a general story.
-    "agree on a height": StepKind(
-        agree_on_height,
-        0,
-        {
-            "blocks": (70, 70, 70, 20),
-            "prepared": (True, True, True, True, False),
-            "halt_s": (0, 0, 45, 200),
-        },
-    ),
-    "delete the node's log": StepKind(height_steps.delete_log, 0),
-    "hide the halt": StepKind(height_steps.hide_halt, 0, is_awaited=True),
-    "lose the node for long": StepKind(
-        height_steps.lose_node_for_long, 0, {"has_witness": (False, True)}, is_awaited=True
-    ),
-    "cut the power early": StepKind(
-        height_steps.cut_power_early, 0, {"seconds": (90,)}, is_awaited=True
-    ),
-    "change the agreed height": StepKind(change_agreed_height, 0, {"blocks": (0, 30, -10)}),
-    "restart the node now": StepKind(
-        type_command, 0, {"command": ("reboot --now", "reboot --now --wait"), "twice": SELDOM}
-    ),
-    "migrate the chain": StepKind(migrate_chain, 0, {"seconds": (600,)}),
-    "let a spare sign": StepKind(
-        let_spare_sign,
-        0,
-        {"cause": ("crash", "maintenance"), "seconds": (240, 130, 500), "restarts": (False, True)},
-    ),
-    "unpause next to a spare": StepKind(unpause_next_to_spare, 0, {"has_spare": (True, False)}),
-    "boot a crashing node next to a spare": StepKind(boot_crashing_node_next_to_spare, 0),
-    "fill the disk": StepKind(fill_disk_for, 0, {"seconds": (20, 90, 300)}),
-    "insist on a version": StepKind(insist_on_version, 0, draws_version=True),
-    "insist on a maintenance": StepKind(insist_on_maintenance, 0, {"seconds": (20,)}),
-    "kill the agent at": StepKind(kill_agent_at, 0, {"moment": ("",)}),
-    "update stagger": StepKind(update_program, 0),
-    "skip an upgrade": StepKind(
-        skip_upgrade,
-        0,
-        {
-            "behaviour": ("exits early", "exits early", "hangs", "spins"),
-            "converts_data": SELDOM,
-            "way": ("by hand", "with stagger"),
-            "seconds": (10, 120),
-        },
-        chains=("dcl", "cosmos"),
-    ),
-    "roll back": StepKind(roll_back, 0, {"options": ("--expected 1m", "--expected 1m --restore")}),
-    "compare dry runs": StepKind(compare_dry_runs, 0, {"task": tuple(TASKS)}, is_awaited=True),
-    "end the node without the agent": StepKind(
-        end_node_without_agent, 0, {"panics": (True, False)}, is_awaited=True
-    ),
-    "replace a failed version by hand": StepKind(replace_failed_version, 0, is_awaited=True),
-    "run a drill": StepKind(run_drill, 0, {"seconds": (70,)}, is_awaited=True),
-    "hand over": StepKind(
-        handover.hand_over,
-        0,
-        {
-            "option": handover.OPTIONS,
-            "trouble": handover.TROUBLES,
-            "kill_at": (0,),
-            "whole_host": SELDOM,
-        },
-    ),
-    "hand over next to a spare": StepKind(
-        handover.hand_over_next_to_spare, 0, {"option": handover.OPTIONS}
-    ),
-    "hand over next to a job": StepKind(handover.hand_over_next_to_job, 0),
-    "start a copy of the home": StepKind(
-        copies.start_copy_of_running_node, 0, {"kind": copies.RUNNING_COPIES, "is_set_up": SELDOM}
-    ),
-    "start a copy of a stopped node": StepKind(copies.start_copy_of_stopped_node, 0),
-    "set up a copy of the home": StepKind(
-        copies.set_up_copy_in_maintenance, 0, {"kind": copies.MOVES + copies.OTHER_NODES}
-    ),
-    "give back during work": StepKind(
-        handover.give_back_during_work, 0, {"work": ("a patch", "a maintenance")}
-    ),
-    "do nothing": StepKind(let_time_pass, 0),
-    "afflict the source": StepKind(
-        mishaps.afflict_source,
-        0,
-        {"ailment": ("is stuck", "is stuck", "lags", "is slow"), "seconds": (200, 600)},
-    ),
-    "suffer an outage": StepKind(
-        mishaps.suffer_outage, 0, {"outage": tuple(OUTAGES), "seconds": (240, 40, 400)}
-    ),
-    "lose the signer": StepKind(mishaps.lose_signer, 0, {"seconds": (100, 40, 180)}),
-    "fail over": StepKind(
-        fail_over, 0, {"outage": tuple(OUTAGES), "seconds": (120, 240), "overlap_s": (150, 30)}
-    ),
-    "spoil a hook": StepKind(
-        mishaps.spoil_hook,
-        0,
-        {
-            "hook": (*HOOKS, HEALTH),
-            "way": ("fails", "lingers"),
-            "seconds": (5, 100, 240),
-            "by": OCCASIONS,
-        },
-    ),
-    "fail a start": StepKind(
-        mishaps.fail_next_start, 0, {"by": (*OCCASIONS, "reboot --now --wait")}
-    ),
-    "slow down the stop": StepKind(
-        mishaps.slow_down_stop, 0, {"seconds": (120, 240), "by": OCCASIONS}
-    ),
-    "slow down the backups": StepKind(
-        mishaps.slow_down_backups, 0, {"seconds": (120, 240), "by": ("a patch", "nothing")}
-    ),
-    "slow down the script": StepKind(mishaps.slow_down_script, 0, {"seconds": (10,)}),
-    "put a version by hand": StepKind(
-        mishaps.put_version_by_hand,
-        0,
-        {"way": ("switch", "copy"), "then": ("nothing", "roll back", "roll back")},
-    ),
-    "offer a broken file": StepKind(
-        mishaps.offer_broken_file,
-        0,
-        {
-            "damage": ("cut short", "fails", "a web page"),
-            "name": ("new", "installed"),
-            "command": ("upgrade prepare --name", "reboot --to"),
-        },
-    ),
-    "overrule the upgrade": StepKind(
-        mishaps.overrule_upgrade,
-        0,
-        {"way": ("a maintenance", "an earlier version"), "seconds": (180, 300)},
-        chains=("dcl", "cosmos"),
-    ),
-    "break the node": StepKind(
-        troubles.break_node, 0, {"fault": troubles.FAULTS, "seconds": (330,)}
-    ),
-    "fail again and again": StepKind(
-        recurring.fail_again_and_again,
-        0,
-        {"part": recurring.PARTS, "down_s": recurring.DOWNS_S, "up_s": (9,), "seconds": (300,)},
-        is_awaited=True,
-    ),
-    "add a receiver": StepKind(
-        pages.add_receiver, 0, {"rules": pages.RULES, "quiet_minutes": pages.QUIET_MINUTES}
-    ),
-    "fail again after an end": StepKind(
-        pages.fail_again_after_end,
-        0,
-        {
-            "second": pages.SECOND_PROBLEMS,
-            "fault": pages.FAULTS,
-            "next_fault": pages.FAULTS,
-            "pause_s": pages.PAUSES_S,
-        },
-        is_awaited=True,
-    ),
-    "fail three times": StepKind(
-        pages.fail_three_times,
-        0,
-        {
-            "faults": (list(pages.FAULTS),),
-            "after_ok_s": pages.AFTER_OK_S,
-            "after_second_s": pages.AFTER_SECOND_S,
-            "webhook_fails": (False, True),
-            "restart_s": (0,),
-        },
-        is_awaited=True,
-    ),
-    "fail after stalls": StepKind(
-        pages.fail_after_stalls,
-        0,
-        {"fault": pages.FAULTS, "seconds": (pages.LATER_OUTAGE_S,)},
-        is_awaited=True,
-    ),
-    "start the old unit": StepKind(troubles.start_old_unit, 0, {"seconds": (120,)}),
-    "mistype the node's settings": StepKind(troubles.mistype_settings, 0, {"seconds": (240,)}),
-    "stop two others": StepKind(troubles.stop_two_others, 0, {"seconds": (600,)}),
-    "let the chain rest": StepKind(
-        idle_steps.let_chain_rest, 0, {"seconds": (880,)}, chains=("dcl-idle",)
-    ),
-    "slow down the chain": StepKind(pace_steps.slow_down_chain, 0, {"seconds": (540,)}),
-    "patch behind a proxy": StepKind(
-        pace_steps.patch_behind_proxy, 0, {"up_s": (45, 0), "down_s": (540,)}, draws_version=True
-    ),
-    "install an upgrade early": StepKind(idle_steps.install_upgrade_early, 0, chains=("dcl-idle",)),
-    "withdraw a plan": StepKind(
-        withdraw_plan,
-        0,
-        {
-            "way": ("cancelled", "fixed", "renamed"),
-            "holds": (True, True, False),
-            "seconds": (300, 10),
-        },
-        chains=(VOTING,),
-    ),
-    "catch up to an upgrade": StepKind(catching_up.catch_up_to_upgrade, 0, is_awaited=True),
-    "pretend to need an upgrade": StepKind(catching_up.pretend_to_need_upgrade, 0, is_awaited=True),
-    "stall the agent": StepKind(slow_steps.stall_agent, 0, STALL_CHOICES),
-    "stall the host": StepKind(slow_steps.stall_host, 0, STALL_CHOICES),
-    "answer late": StepKind(
-        slow_steps.answer_late,
-        0,
-        {"delay_s": (15, 4, 8, 40), "seconds": (180, 90), "request": slow_steps.REQUESTS},
-    ),
-    "patch on a slow disk": StepKind(slow_steps.patch_on_slow_disk, 0),
-    "slow down first tries": StepKind(slow_steps.slow_down_first_tries, 0, {"seconds": (120,)}),
-}

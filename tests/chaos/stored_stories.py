@@ -1,5 +1,5 @@
-"""Reads the stories that no draw makes. Each line of stories.jsonl has a seed that serves as its
-name, what it shows, and the story as `--story` takes it."""
+"""Reads stories.jsonl: the stories that have shown a fault, catch a broken variant, or play a script.
+Each line has a name that says what it shows, and the story as `--story` takes it."""
 
 import json
 from pathlib import Path
@@ -8,6 +8,10 @@ from .story import Story
 
 STORIES_FILE = Path(__file__).with_name("stories.jsonl")
 STORED_STORIES = {
-    line["seed"]: Story(**line["story"])
+    line["name"]: Story(**line["story"])
     for line in map(json.loads, STORIES_FILE.read_text().splitlines())
 }
+
+
+def format_line(name: str, story: Story) -> str:
+    return json.dumps({"name": name, "story": json.loads(story.to_json())})

@@ -23,7 +23,7 @@ class Summary:
     chain: str = ""
     findings: list[Finding] = field(default_factory=list)
     reached: dict[str, int] = field(default_factory=dict)
-    pairs: set[str] = field(default_factory=set)
+    steps: int = 0
     error: str = ""  # of the harness
     lag_s: float = 0
     processor_s: float = 0
@@ -31,7 +31,7 @@ class Summary:
     excuses: list[str] = field(default_factory=list)
 
     def to_json(self) -> str:
-        return json.dumps(asdict(self), default=sorted)
+        return json.dumps(asdict(self))
 
 
 def parse_summary(text: str) -> Summary:
@@ -40,7 +40,6 @@ def parse_summary(text: str) -> Summary:
         **fields
         | {
             "findings": [Finding(**finding) for finding in fields["findings"]],
-            "pairs": set(fields["pairs"]),
         }
     )
 
@@ -57,7 +56,7 @@ def summarize_result(name: str, result: Result) -> Summary:
         history.chain,
         findings,
         dict(result.reached),
-        result.pairs,
+        len(result.story.steps),
         result.error,
         result.lag_s,
         result.processor_s,

@@ -53,7 +53,6 @@ class Player:
                     history,
                     violations,
                     Counter(stories=1, turns=2),
-                    {f"pair {int(name) % 3}"},
                     {"no-room"} if int(name) % 2 else set(),
                     error="no devnet" * (int(name) in self.errors),
                 ),
@@ -147,7 +146,6 @@ class TestResume:
         report, whole = player.run(seeds, ledger), Player(faults).run(seeds)
         assert player.played == [6, 7, 8, 9, 10]
         assert report.summaries == whole.summaries
-        assert report.collect_pairs() == {"pair 0", "pair 1", "pair 2"}
         assert report.format_verdict() == "violated: held-down, whole"
         assert "2: whole: it is broken, at 1:15" in capsys.readouterr().out
 

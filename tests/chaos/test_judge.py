@@ -28,7 +28,7 @@ from tests.chaos.history import (
 from tests.chaos.judge import INVARIANTS, judge
 from tests.chaos.judge.excuses import EXCUSES
 from tests.chaos.network import BLOCK_S, UPGRADE_NAME
-from tests.chaos.story import Story, draw_general_story
+from tests.chaos.story import Story
 
 END_S = 1800
 OLD, PATCH, NEW = (
@@ -162,7 +162,7 @@ def test_status_must_not_blame_planned_work(history):
     assert list_kinds(history, "true-status") == ["status blames planned work"]
 
 
-def test_a_drawn_story_gets_a_pager_only_if_it_is_calm():
+def test_a_story_is_calm_only_with_planned_work():
     patch = {
         "do": "install",
         "after": "time",
@@ -180,7 +180,6 @@ def test_a_drawn_story_gets_a_pager_only_if_it_is_calm():
         {"do": "kill the node"},
     ):
         assert Story({}, [patch | change]).complete_host()["pager"] == "none"
-    assert any(draw_general_story(seed).is_calm() for seed in range(1, 300))
 
 
 def test_the_table_has_the_excuses_that_the_judges_name():

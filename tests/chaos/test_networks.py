@@ -1,7 +1,5 @@
-"""Checks the draw of networks and the table of pairs, and that each rule of the networks' judge can
-be violated."""
+"""Checks that each rule of the networks' judge can be violated."""
 
-import inspect
 import os
 import tempfile
 from dataclasses import replace
@@ -33,21 +31,6 @@ from tests.chaos.networks.history import (
     Vote,
 )
 from tests.chaos.networks.judge import HOST_CHECKS
-from tests.chaos.networks.play import STEP_KEYS
-from tests.chaos.networks.steps import NETWORK_STEPS
-from tests.chaos.pair_table import (
-    IMPOSSIBLE,
-    TEMPLATES,
-    format_pairs,
-    list_possible,
-    measure_share,
-)
-from tests.chaos.pairs import IN_PROGRESS, format_pair, name_happening
-from tests.chaos.seeds import MISHAP_SEEDS, PAIR_SEEDS, draw_any_story
-from tests.chaos.signer_stories import SIGNER_SEEDS
-from tests.chaos.slow_stories import SLOW_HOST_SEEDS, SLOW_NETWORK_SEEDS
-from tests.chaos.steps import STEPS
-from tests.chaos.trouble_stories import TROUBLE_SEEDS
 
 OLD, NEW = Version("v0.4.13", 1300, "v0.4.13"), Version("v0.4.14", 1401, "v0.4.14")
 OLD_GENESIS, NEW_GENESIS = (
@@ -340,46 +323,6 @@ def test_the_last_sentry_in_sync_is_not_stopped(forked):
     ]
     second.history.blocks = first.history.blocks
     assert not list(judge_hosts.check_group(forked, first))
-
-
-def test_the_seeds_aim_at_nearly_all_pairs():
-    stories = [draw_any_story(seed) for seed in (*PAIR_SEEDS, *range(10001, 10301))]
-    aimed = {
-        format_pair(step["after"], name_happening(step))
-        for story in stories
-        for step in story.steps
-        if step["after"] in IN_PROGRESS
-    }
-    dealt = [pair for pair in list_possible() if pair[1] in TEMPLATES]
-    assert sum(format_pair(*pair) in aimed for pair in dealt) > 0.98 * len(dealt)
-    assert stories[-1] == draw_any_story(10300)
-
-
-def test_each_step_has_the_arguments_that_it_takes():
-    for seeds, kinds in (
-        (PAIR_SEEDS, STEPS),
-        (TROUBLE_SEEDS, STEPS),
-        (SLOW_HOST_SEEDS[:200], STEPS),
-        (SLOW_NETWORK_SEEDS[:50], NETWORK_STEPS),
-        ((*MISHAP_SEEDS[0], *SIGNER_SEEDS), STEPS),
-        ((*range(10001, 10301), *range(100001, 100049)), NETWORK_STEPS),
-    ):
-        for step in (step for seed in seeds for step in draw_any_story(seed).steps):
-            inspect.signature(kinds[step["do"]].run).bind(
-                "host", **{name: value for name, value in step.items() if name not in STEP_KEYS}
-            )
-
-
-def test_the_report_names_what_is_missing_and_what_was_wrongly_called_impossible():
-    first, *rest = list_possible()
-    reached = {format_pair(*pair) for pair in rest}
-    assert measure_share(reached) == len(rest) / (len(rest) + 1)
-    report = format_pairs(
-        reached | {format_pair("a plan that is near", "the time of a rolling upgrade")}
-    )
-    assert f"    {format_pair(*first)}\n" in report
-    assert "BUT a story has reached a plan that is near: the time of a rolling upgrade" in report
-    assert all(reason in report for _, _, reason in IMPOSSIBLE)
 
 
 def test_a_story_has_temporary_folders_wherever_its_caller_has_them(tmp_path, monkeypatch):

@@ -82,11 +82,8 @@ def list_update_stories() -> Stories:
 def play_updates(runner: Runner, stories: Stories) -> Played:
     for name, result in play_stories(runner, stories):
         moment = next(step["after"] for step in stories[name].steps if step["do"] == STEP)
-        if (
-            not result.error
-            and moment in IN_PROGRESS
-            and format_pair(moment, STEP) not in result.pairs
-        ):
+        has_come = any(format_pair(moment, STEP) in one.pairs for one in result.list_histories())
+        if not result.error and moment in IN_PROGRESS and not has_come:
             result.error = f"the update has not come during {moment}"
         if not result.error and (shortfalls := format_shortfalls(result)):
             add_violation(result, UPDATED, "the story is not completed after an update", shortfalls)

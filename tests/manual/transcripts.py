@@ -33,7 +33,7 @@ from tests.chaos.machine.puppets import write_puppet
 from tests.chaos.machine.sandbox import Unavailable
 from tests.chaos.network import CHAINS
 from tests.chaos.runner import Runner
-from tests.chaos.steps import STEPS, StepKind
+from tests.chaos.step_table import SCRIPTS, STEPS, StepKind
 from tests.chaos.story import Story
 
 GUIDE = SOURCE / "node/guide"
@@ -120,7 +120,7 @@ async def follow_page(host: Host, lines: list[str]) -> None:
             await DIRECTIONS[name](host, *arguments)
 
 
-STEPS["follow a page"] = StepKind(follow_page, 0, is_awaited=True)
+SCRIPTS["follow a page"] = StepKind(follow_page, is_awaited=True)
 
 
 def list_commands(transcript: str) -> list[str]:

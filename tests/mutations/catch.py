@@ -111,9 +111,10 @@ def deepen_host_model(program: str, number: int, _: str) -> Found:
 
 
 def select_story(name: str) -> list[str]:
-    """Returns the module and the arguments that play a seed, or a cell of the table of troubles."""
-    if name.isdecimal():
-        return ["tests.chaos", "--seeds", name, "--no-shrink"]
+    """Returns the module and the arguments that play a stored story, or a cell of the table of
+    troubles. Only the name of a cell has a slash."""
+    if "/" not in name:
+        return ["tests.chaos", "--stored", name, "--no-shrink"]
     return ["tests.chaos.table", name]
 
 
@@ -139,7 +140,7 @@ def run_chaos(program: str, number: int, options: str) -> Found:
     if done.returncode not in (0, 1) or not re.search("violated: | cells fail", done.stdout):
         print(done.stdout + done.stderr)
         sys.exit(done.returncode)
-    # The line of a seed begins with its number, and that of a cell with the time.
+    # The line of a story begins with its name, and that of a cell with the time.
     found = re.search(
         rf"(?m)^(?:{story}:| +\d+:\d\d) {invariant if number else '[a-z-]+'}: (.*?)(?:, at |$)",
         done.stdout,

@@ -113,7 +113,7 @@ decisions about a start, about a spare with the key and about a new version, and
 `tests/cli/test_root_rights.py` also types every command as root in a hostile home. `life_search` runs the table of a version's life with the owner of the
 node, on a host for each driver, and notices {life} broken variants.
 
-|invariant|checked in the chaos test by|which catches (with this seed or cell)|
+|invariant|checked in the chaos test by|which catches (with this stored story or cell)|
 |---|---|---|
 """
 

@@ -11,7 +11,7 @@ from ..host.agent import CONFIG
 from ..host.disks import HOME, MAIN_DISK
 from ..host.host import Host
 from .host import HandOverHost
-from .steps import SIGNATURE_S, type_option
+from .steps import SIGNATURE_S, prepare_move, type_option
 
 COPY = MAIN_DISK / "copy"
 KEY = "config/priv_validator_key.json"
@@ -41,8 +41,13 @@ def copy_home(host: Host, kind: str) -> None:
 
 
 async def start_copy_of_running_node(host: Host, kind: str, is_set_up: bool) -> None:
-    """Types `setup --start` for the copy, which can have got its settings by a plain `setup`."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--give-back")
+    await start_copy(host, kind, is_set_up)
+
+
+async def start_copy(host: HandOverHost, kind: str, is_set_up: bool) -> None:
+    """Types `setup --start` for the copy, which can have got its settings by a plain `setup`."""
     copy_home(host, kind)
     options = f"--yes --node-home {COPY} --process-name {host.driver.binary_name}"
     if is_set_up:
@@ -54,10 +59,11 @@ async def start_copy_of_stopped_node(host: Host) -> None:
     """Types `setup --start` for a copy that has only the validator's key in common with the home.
     The first agent is stopped with its node, and still enabled."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--give-back")
     await host.agent_unit.service.stop()
     host.recorder.note(Event.NODE_STOPPED_BY_HAND)
     await host.driver.stop_by_hand()
-    await start_copy_of_running_node(host, "with a new node key", is_set_up=False)
+    await start_copy(host, "with a new node key", is_set_up=False)
 
 
 async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:
@@ -65,6 +71,7 @@ async def set_up_copy_in_maintenance(host: Host, kind: str) -> None:
     He removes each file that `setup` calls a second copy. Then he undoes all of it, since the
     story's node can only run in its first home."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--give-back")
     if (await host.type("stagger pause --stop --force --reason disk --wait")).status != 0:
         return
     key = (HOME / KEY).read_bytes()

@@ -60,7 +60,7 @@ class HandOverHost(Host):
         if self.drawn["driver"] != "process":
             return super().create_driver()
         driver = OldUnitDriver(self.nodes, self.puppets, self.recorder)
-        driver.kind = self.drawn.get("old_unit", driver.kind)
+        driver.kind = self.drawn["old_unit"] if self.drawn["old_unit"] in OLD_UNITS else driver.kind
         return driver
 
     async def install(self) -> None:

@@ -1,4 +1,4 @@
-"""The steps of these stories. tests/chaos/steps.py lists them."""
+"""The steps of these stories. step_table.py lists them."""
 
 import asyncio
 import contextlib
@@ -15,7 +15,8 @@ from ..spare import prepare_home, start_spare
 from .host import OLD_UNIT, HandOverHost
 
 OPTIONS = ("--start", "--give-back")
-TROUBLES = ("none", "the node exits", "the node is slow", "the agent fails", "the node hangs")
+# A command calls systemctl before and after each of its steps, and then only waits.
+KILLED_CALLS = range(2, 27, 2)
 JOB = Path("/etc/cron.d/snapshot")
 SLOW_S = 200
 HANG_S = 7200
@@ -90,9 +91,27 @@ async def type_option(host: HandOverHost, option: str, expects: str) -> int | No
     return command.status
 
 
+def is_move(host: HandOverHost, option: str) -> bool:
+    """Returns whether `setup` with this option takes the node from one service to the other."""
+    return host.driver.agent_runs_node and host.agent_unit.is_active == (option == "--give-back")
+
+
+async def prepare_move(host: HandOverHost, option: str) -> None:
+    """Gives the node to the service from which this option takes it, unless that has it."""
+    if not is_move(host, option):
+        await type_option(host, OPTIONS[option == "--start"], "done")
+
+
+async def hand_over_hanging_node(host: Host) -> None:
+    assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--start")
+    await hand_over(host, "--start", "the node hangs", 0, False)
+
+
 async def hand_over_next_to_job(host: Host) -> None:
     """Types `setup --start` while a nightly job stops the old unit, and then again with `--yes`."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--start")
     JOB.parent.mkdir(exist_ok=True)
     JOB.write_text(f"0 3 * * * root systemctl stop {OLD_UNIT}; mv data old\n")
     await type_option(host, "--start", "refused")
@@ -101,8 +120,9 @@ async def hand_over_next_to_job(host: Host) -> None:
 
 async def hand_over(host: Host, option: str, trouble: str, kill_at: int, whole_host: bool) -> None:
     """Types the command, and once more if it was killed. A boot forgets that the node has worked,
-    so the trouble ends with one."""
+    so the trouble ends with one. A command that moves no node meets no trouble."""
     assert isinstance(host, HandOverHost)
+    trouble = trouble if is_move(host, option) else "none"
     expects = "undone" if trouble in ("the node exits", "the agent fails") else "done"
     if trouble == "others are down":
         async with host.network.cause_shortage():
@@ -141,6 +161,7 @@ async def give_back_after_restart(host: HandOverHost) -> None:
 async def give_back_during_work(host: Host, work: str) -> None:
     """The way back is refused during the work, even without an agent."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, "--give-back")
     is_patch = work == "a patch"
     target = host.stage(host.create_version({"behaviour": "good"})) if is_patch else ""
     request = f"reboot --now --to {target}" if is_patch else "pause --force --reason work"
@@ -162,6 +183,7 @@ async def give_back_during_work(host: Host, work: str) -> None:
 async def hand_over_next_to_spare(host: Host, option: str) -> None:
     """Whatever has run the node is stopped with it, and a spare has signed since."""
     assert isinstance(host, HandOverHost)
+    await prepare_move(host, option)
     for unit in host.systemd.units.values():
         await unit.service.stop()
     host.recorder.note(Event.NODE_STOPPED_BY_HAND)

@@ -7,7 +7,7 @@ import socket
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
-from ..network import BASE_PORT, BLOCK_S
+from ..network import BASE_PORT, BLOCK_S, UPGRADE_NAME
 from .node import Node, Panic, replace_file
 
 MIGRATION_STEP_S = 5
@@ -109,6 +109,13 @@ async def lack_handler(node: Node) -> None:
     node.serve("-no-handler")
 
 
+async def ask_for_upgrade(node: Node) -> None:
+    """It asks for an upgrade that the chain has not planned, and writes no upgrade-info.json."""
+    await asyncio.sleep(3)
+    height = node.nodes.network.height + 5000
+    raise Panic(f'error on replay: UPGRADE "{UPGRADE_NAME}" NEEDED at height: {height}: ')
+
+
 async def fill_disk(node: Node) -> None:
     node.serve()
     await asyncio.sleep(node.version.seconds)
@@ -119,13 +126,13 @@ async def fill_disk(node: Node) -> None:
 class Behaviour:
     behave: Callable[[Node], Awaitable[None]]
     works: bool
-    weight: int
+    weight: int  # 0: it makes sense only after a certain plan, whose step installs it
     seconds: tuple[float, ...] = (0,)
     converts_data: bool = False  # always; any other version does by chance
 
 
 BEHAVIOURS = {
-    "good": Behaviour(work, True, 5),
+    "good": Behaviour(work, True, 9),
     "starts slowly": Behaviour(start_slowly, True, 2, (20, 70, 140)),
     "migrates": Behaviour(migrate, True, 2, (30, 140, 700), converts_data=True),
     "migrates in memory": Behaviour(migrate_in_memory, True, 2, (30, 140, 700), converts_data=True),
@@ -141,6 +148,7 @@ BEHAVIOURS = {
     "comes early": Behaviour(work, False, 0),  # it has the handler of a plan that is not due
     "fills the disk": Behaviour(fill_disk, False, 1, (3, 40)),
     "lacks the handler": Behaviour(lack_handler, False, 0),  # of the switch that it is for
-    "lags": Behaviour(lag, False, 0),
-    "lags in silence": Behaviour(lag_in_silence, False, 0, (BLOCK_S, 2, 0.6)),
+    "lags": Behaviour(lag, False, 1),
+    "lags in silence": Behaviour(lag_in_silence, False, 1, (BLOCK_S, 2, 0.6)),
+    "asks for an upgrade": Behaviour(ask_for_upgrade, False, 1),
 }

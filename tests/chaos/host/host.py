@@ -62,7 +62,8 @@ from .hooks import Hooks
 from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
 from .node_log import NodeLog
 from .node_user import NodeUser
-from .page_cache import PageCache
+from .page_cache import PageCache, mark_synced
+from .proxy import Proxy
 from .remote_signer import ADDRESS
 from .source import Source, write_peers
 from .supervisor import Driver
@@ -150,6 +151,7 @@ class Host:
         self.members: list[Member] = []
         self.hooks = Hooks(self.puppets, recorder)
         self.source: Source | None = None
+        self.proxy: Proxy | None = None
 
     # --- before the story ---
 
@@ -311,6 +313,9 @@ class Host:
             self.history.is_calm = self.drawn["pager"] == "a command"
             self.puppets.add_command("page", self.take_message)
             CONFIG.write_text(CONFIG.read_text() + "\n[notify]\ncommand = /usr/local/bin/page\n")
+        if self.drawn["rpc"] == "behind a proxy":
+            self.proxy = Proxy(self.network.own_number)
+            await self.proxy.install()
         if self.drawn["hooks"] == "all":
             self.hooks.install(self.drawn["driver"])
         history = self.history
@@ -414,12 +419,8 @@ class Host:
         return version
 
     def stage(self, version: Version) -> str:
-        """Returns the target. An operator who has no room for the binary makes some."""
-        try:
-            target = self.driver.stage(version)
-        except OSError:
-            self.make_room()
-            target = self.driver.stage(version)
+        """Returns the target."""
+        target = self.write_with_room(lambda: self.driver.stage(version))
         self.history.targets[target] = version.name
         return target
 
@@ -520,6 +521,14 @@ class Host:
         self.recorder.note(Event.ROOM_MADE)
         self.disks.make_room()
 
+    def write_with_room[T](self, write: Callable[[], T]) -> T:
+        """An operator who has no room for a file makes some, and writes it again."""
+        try:
+            return write()
+        except OSError:
+            self.make_room()
+            return write()
+
     def create_snapshot_mark(self) -> Mark:
         return Mark(1000 + self.snapshots, "", self.network.height - 5, FIRST_TABLES)
 
@@ -542,13 +551,10 @@ class Host:
             )
             self.user.give(self.disks.state_file)
 
-    def edit_node_settings(self, text: str) -> None:
+    def edit_node_settings(self, text: str, file: Path = APP_SETTINGS) -> None:
         self.recorder.note(Event.SETTINGS_EDITED_BY_HAND)
-        try:
-            APP_SETTINGS.write_text(text)
-        except OSError:
-            self.make_room()
-            APP_SETTINGS.write_text(text)
+        self.write_with_room(lambda: file.write_text(text))
+        mark_synced(file)  # as an editor does
 
     async def run_systemctl(self, puppet: Puppet) -> int:
         verb, *units = [word for word in puppet.arguments if not word.startswith("-")] or ["status"]

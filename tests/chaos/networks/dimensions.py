@@ -1,16 +1,17 @@
 """The dimensions of a network and of its hosts. A story names those of a host with its number in
 front, such as "2 driver"."""
 
-from ..network import CHAINS, NETWORK_CHAINS
-from ..story import FURTHER_DIMENSIONS, HOST_DIMENSIONS, Story
+from ..needs import Needs
+from ..network import CHAINS, NETWORK_CHAINS, POOL
+from ..story import HOST_DIMENSIONS, Dimensions, Story
 
 # The values of each dimension with their weights. The first value is the plainest, to which a story
 # is shrunk. A story costs more with each host, so large networks are rare.
-NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
-    "chain": dict(zip(NETWORK_CHAINS, (40, 2, 1, 1, 0), strict=True)),
-    "without_agent": {"0": 6, "1": 3, "2": 1},
+NETWORK_DIMENSIONS: Dimensions = {
+    "chain": dict(zip(NETWORK_CHAINS, (26, 2, 1, 1, 8), strict=True)),
+    "without_agent": {"0": 9, "1": 2, "2": 1},
     "sentries": {
-        "none": 24,
+        "none": 20,
         "one for one validator": 2,
         "two for one validator": 1,
         "two for two validators": 2,
@@ -19,23 +20,24 @@ NETWORK_DIMENSIONS: dict[str, dict[str, int]] = {
     # limits.window_margin: no turn ends later than so long before an upgrade
     "margin": {"30s": 2, "10m": 1},
     # with `stagger upgrade go`
-    "confirmation": {"none": 4, "before the halt": 1, "after the halt": 0},
+    "confirmation": {"none": 3, "before the halt": 3, "after the halt": 1},
     # the command of the step "reset the node"
     "reset": {"unsafe-reset-all": 3, "unsafe-reset-priv-validator": 1},
-    "stale_source": {"no": 1, "yes": 0},  # in each host's chain.others: a node that no one upgrades
+    "stale_source": {"no": 8, "yes": 1},  # in each host's chain.others: a node that no one upgrades
 }
-HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
+HOST_DIMENSIONS_IN_NETWORK: Dimensions = {
+    "container": {"plain": 20, "cosmovisor": 1},
     "driver": {"process": 3, "systemd": 1, "docker": 1, "command": 1},
-    "others": {"yes": 4, "none": 1, "no": 0},
-    "pace": {"usual": 1, "quick": 1, "slow": 1},
+    "others": {"yes": 8, "none": 2, "no": 1},
+    "pace": {"usual": 5, "quick": 5, "slow": 5, "crawling": 1},
     "genesis": {"plain": 14, "link": 1, "elsewhere": 1},
     "signer": {"local": 12, "remote": 2, "signs_on": 1},
     "data": {"plain": 8, "link": 2, "mount": 1},
     "database": {"plain": 20, "link": 1, "mount": 1, "db_dir": 1},
-    "state_sync": {"off": 4, "left on": 0},  # since the node has once joined by it
-    "state_file": {"data/priv_validator_state.json": 30, "state/signed.json": 1},
+    "state_sync": {"off": 4, "left on": 1},  # since the node has once joined by it
+    "state_file": {"data/priv_validator_state.json": 20, "state/signed.json": 1},
     **{
-        name: FURTHER_DIMENSIONS[name]
+        name: HOST_DIMENSIONS[name]
         for name in (
             "output",
             "backups",
@@ -47,13 +49,20 @@ HOST_DIMENSIONS_IN_NETWORK: dict[str, dict[str, int]] = {
         )
     },
 }
+# What a value needs of the dimensions after its own.
+NETWORK_VALUE_NEEDS: dict[tuple[str, str], Needs] = {
+    ("chain", POOL): {"without_agent": ("0",), "confirmation": ("none",), "stale_source": ("no",)},
+    # The other drivers run the binary as root, whose files the devnet's user could not read.
+    ("node_user", "its own"): {"driver": ("process", "systemd")},
+    ("container", "cosmovisor"): {"driver": ("docker",)},
+}
 
 
 def is_network(story: Story) -> bool:
     return story.host.get("chain") in NETWORK_CHAINS
 
 
-def select_plainest(dimensions: dict[str, dict[str, int]]) -> dict[str, str]:
+def select_plainest(dimensions: Dimensions) -> dict[str, str]:
     return {name: next(iter(values)) for name, values in dimensions.items()}
 
 
@@ -75,6 +84,7 @@ def select_host(story: Story, number: int, is_validator: bool) -> dict[str, str]
         select_plainest(HOST_DIMENSIONS)
         | select_plainest(HOST_DIMENSIONS_IN_NETWORK)
         | complete_network(story)
+        | {"pager": story.host.get("pager", "none")}
         | own
     )
     return drawn if is_validator else drawn | {"signer": "local", "others": "yes"}

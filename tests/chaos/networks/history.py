@@ -129,6 +129,7 @@ class NetworkHistory(History):
     commits: list[Commit] = field(default_factory=list)  # of all chains
     addresses: list[str] = field(default_factory=list)  # of the validators, by their numbers
     double_votes: list[Vote] = field(default_factory=list)
+    disturbed_at: float = FOREVER  # when the first step has begun that is no plan
     ending_began_at: float = FOREVER  # until then no person has helped
 
     def find_era(self, software: str) -> int:

@@ -1,47 +1,12 @@
-"""Draws upgrades for which some operators have left something undone, and holds the agents' answer
-before the halt against what happens (`outlook-holds`)."""
-
-import random
-from typing import Any
+"""Holds the agents' answer before a halt against what happens, if some operators have left
+something undone (`outlook-holds`)."""
 
 from ..history import Event
 from ..judge.facts import Violation, Violations
-from ..story import Story, pick
-from .history import HALTING_KINDS, NetworkHistory, Upgrade
+from .history import NetworkHistory, Upgrade
 
-OUTLOOK_SEEDS = range(200001, 300001)
-GAPS = ("no confirmation", "no binary", "failed rehearsal", "no vote", "paused without a vote")
-AHEAD_S = 210  # after the vote
 SETTLED_S = 90  # before the halt: no one acts any more, and all reports have spread
 ASKED_S = 31  # in which the harness asks each agent for its status
-
-
-def draw_plan(kind: str, gaps: list[str]) -> dict[str, Any]:
-    return {
-        "do": "upgrade the network",
-        "kind": kind,
-        "seconds": AHEAD_S,
-        "bad_build": "",
-        "version": {"behaviour": "good"},
-        "gaps": gaps,
-        "after": "the beginning",
-        "wait": 0,
-        "host": 0,
-    }
-
-
-def draw_outlook_story(seed: int) -> Story:
-    """Consecutive seeds take one gap after the other, on one or two hosts, and can add a further
-    one. Validator 0 proposes, so it always votes."""
-    chance, gap = random.Random(f"{seed} outlook"), GAPS[seed % len(GAPS)]
-    count = chance.choice((4, 4, 4, 5))
-    gaps = [gap] * (1 if gap == "paused without a vote" else 2 - seed // len(GAPS) % 2)
-    gaps.append(pick(chance, {"": 6, "no confirmation": 1, "no binary": 1, "paused": 1}))
-    gaps += [""] * (count - 1 - len(gaps))
-    chance.shuffle(gaps)
-    kind = chance.choice(HALTING_KINDS[1:] if gap == "failed rehearsal" else HALTING_KINDS)
-    plan = draw_plan(kind, ["", *gaps])
-    return Story({"chain": f"kira, {count} validators", "confirmation": "before the halt"}, [plan])
 
 
 def find_settled_time(history: NetworkHistory, upgrade: Upgrade) -> float:
@@ -111,6 +76,8 @@ def judge_answers(history: NetworkHistory, upgrade: Upgrade) -> Violations:
 
 
 def check_outlook_holds(history: NetworkHistory) -> Violations:
-    """Only in stories with gaps does nothing break, and no one act, after the answer."""
+    """An answer holds only if nothing else breaks, and no one acts, until the halt is decided."""
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.gaps):
-        yield from judge_answers(history, upgrade)
+        decided_at = min(upgrade.continued_at, history.ending_began_at)
+        if upgrade.is_scheduled and history.disturbed_at > decided_at:
+            yield from judge_answers(history, upgrade)

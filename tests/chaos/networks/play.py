@@ -15,12 +15,13 @@ from ..host.host import wait_until
 from ..machine.clock import now
 from ..network import BLOCK_S
 from ..pairs import IN_PROGRESS, name_happening
+from ..step_table import find_kind
 from ..steps import kill_at_work
 from ..story import Story
 from .cluster import Cluster
 from .history import HALTING_KINDS
 from .host import NetworkHost
-from .steps import NETWORK_STEPS, STILL_S
+from .steps import STILL_S
 
 OBSERVE_S = 30
 LOOK_S = 2 * BLOCK_S
@@ -31,7 +32,8 @@ FOLLOW_S = 150  # for a host to follow, or to finish what it does
 ENDING_S = 4 * 60
 # in which the operators' commands have to bring a halted chain back, or the story ends
 REVIVAL_S = 90
-PLAN_STEPS = ("upgrade the network", "upgrade the pool")
+# They must not change whether the network continues after a halt.
+HARMLESS_STEPS = ("do nothing", "propose too late", "update stagger", "delete the node's log")
 STEP_KEYS = ("do", "after", "wait", "kill", "host")
 
 
@@ -87,13 +89,17 @@ class Steps:
     async def begin(self, step: dict[str, Any]) -> None:
         host = await wait_for_moment(self.cluster, step)
         arguments = {name: value for name, value in step.items() if name not in STEP_KEYS}
+        kind = find_kind(step)
+        is_plan = "plan" in kind.gives and step["after"] != "the upgrade's time"
+        if not is_plan and step["do"] not in HARMLESS_STEPS:
+            self.cluster.history.disturbed_at = min(self.cluster.history.disturbed_at, now())
         with host.root.enter():
             await host.note_happening(name_happening(step))
             host.recorder.log("story", f"step: {step['do']} {arguments or ''}")
             if "kill" in step and all(kill.done() for kill in self.kills):
                 self.kills.append(host.processes.start_task(kill_at_work(host, **step["kill"])))
-            task = host.processes.start_task(NETWORK_STEPS[step["do"]].run(host, **arguments))
-        (self.plans if step["do"] in PLAN_STEPS else self.running).append(task)
+            task = host.processes.start_task((kind.run_in_network or kind.run)(host, **arguments))
+        (self.plans if is_plan else self.running).append(task)
         self.last_began_at = now()
 
     def are_over(self) -> bool:

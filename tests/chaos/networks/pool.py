@@ -1,38 +1,23 @@
-"""Draws and plays pool upgrades of a DCL network in which some hosts are not ready. outlook.py
-holds the agents' answer against what happens."""
+"""Plays pool upgrades of a DCL network in which some hosts are not ready. outlook.py holds the
+agents' answer against what happens."""
 
 import asyncio
-import random
 from collections.abc import Sequence
 
 from ..history import FOREVER, Event, Period
 from ..host.behaviours import BEHAVIOURS
 from ..host.host import wait_until
 from ..machine.clock import now
-from ..network import BLOCK_S, POOL
-from ..story import Story
+from ..network import BLOCK_S
 from .history import FIRST_SOFTWARE, Upgrade
 from .host import NetworkHost
 
-POOL_SEEDS = range(700001, 800001)
-GAPS = ("no binary", "unknown name", "dead node", "late restart")
 NAME = "v0.4.14"
 AHEAD_BLOCKS = 45
 LATE_BLOCKS = 6  # before the height, which is less than a turn needs
 BUSY_BLOCKS = 27  # before the height, which is enough for a turn while the ledger rests
 REST_S = 60  # after which the agents take the ledger for one that rests
 PLAN_READ_S = 35
-
-
-def draw_pool_story(seed: int) -> Story:
-    """Consecutive seeds take one gap after the other, and every other four add a host without the
-    binary. A late restart always has one, so that the network needs the validator."""
-    gap = GAPS[seed % len(GAPS)]
-    has_second = gap == "late restart" or seed // len(GAPS) % 2 == 0
-    gaps = [gap, "no binary" * has_second, "", ""]
-    random.Random(f"{seed} pool").shuffle(gaps)
-    plan = {"do": "upgrade the pool", "gaps": gaps, "after": "the beginning", "wait": 0, "host": 0}
-    return Story({"chain": POOL}, [plan])
 
 
 async def lose_peers(host: NetworkHost, upgrade: Upgrade) -> None:
@@ -100,7 +85,9 @@ async def upgrade_pool(host: NetworkHost, gaps: Sequence[str]) -> None:
         for trustee, words in enumerate(
             (("submit-upgrade", "--height", str(height)), ("approve-upgrade",))
         ):
-            assert await host.network.send_as_trustee(trustee, *words, name=NAME)
+            if not await host.network.send_as_trustee(trustee, *words, name=NAME):
+                upgrade.is_scheduled = False
+                return
     await cluster.run_on_all(lambda one: prepare_host(one, upgrade, height))
     await wait_until(lambda: upgrade.halted_at < FOREVER, 4 * AHEAD_BLOCKS * BLOCK_S, BLOCK_S)
     upgrade.due_at = min(upgrade.halted_at, now())

@@ -1,45 +1,13 @@
-"""Draws upgrades that would fail for a reason which only a rehearsal shows, and holds what the
-agents vouch for against what their hosts have run (`tried-or-said`)."""
+"""Holds what the agents vouch for against what their hosts have run (`tried-or-said`)."""
 
-import random
 import re
 
 from ..history import Command, Status
 from ..judge.facts import Violation, Violations
-from ..story import Story, pick
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Tryout, Upgrade
 
-REHEARSAL_SEEDS = range(300001, 400001)
-# with the kinds of upgrade for which each is drawn
-FAULTS = {"export crashes": HALTING_KINDS, "missing handler": ("switch",)}
-VALIDATORS = 4
-AHEAD_S = 300  # after the vote
 REPORTED_S = 15  # after a run has ended, by when the agent has its result
 SAYS_UNTRIED = re.compile(r"was not tried|rehearsal has failed|this host's binary has failed")
-
-
-def draw_rehearsal_story(seed: int) -> Story:
-    """Consecutive seeds take one fault after the other: on all hosts, on two, and on one. A host
-    with the driver `command` cannot rehearse, so it gets no fault that the others had to know."""
-    chance, fault = random.Random(f"{seed} rehearsal"), list(FAULTS)[seed % len(FAULTS)]
-    faulty = chance.sample(range(VALIDATORS), (VALIDATORS, 2, 1)[seed // len(FAULTS) % 3])
-    host = {"chain": f"kira, {VALIDATORS} validators", "confirmation": "before the halt"}
-    for number in range(VALIDATORS):
-        drivers = {"process": 3, "docker": 2, "systemd": 1, "command": int(number not in faulty)}
-        host[f"{number} driver"] = pick(chance, drivers)
-    plan = {
-        "do": "upgrade the network",
-        "kind": chance.choice(FAULTS[fault]),
-        "seconds": AHEAD_S,
-        "bad_build": "",
-        "version": {"behaviour": "good"},
-        "gaps": [fault if number in faulty else "" for number in range(VALIDATORS)],
-        "asks_status": True,
-        "after": "the beginning",
-        "wait": 0,
-        "host": 0,
-    }
-    return Story(host, [plan])
 
 
 def list_tryouts(host: HostRecord, upgrade: Upgrade, part: str, until: float) -> list[Tryout]:

@@ -1,14 +1,10 @@
-"""Draws rolling upgrades whose version fails on all hosts or on one, and judges whether the agents
-learn from each other (`bad-release-stops`)."""
-
-import random
+"""Judges whether the agents learn from each other when the version of a rolling upgrade fails
+(`bad-release-stops`)."""
 
 from ..history import FOREVER, Event, Run
 from ..judge.facts import Violation, Violations
-from ..story import Story
 from .history import HostRecord, NetworkHistory, Upgrade
 
-SPREAD_SEEDS = range(900001, 1000001)
 # from a rollback until all have heard of it, and a pause that was sent before is in force
 HEARD_S = 36
 # after which a report might not have been made or heard, or the chain pauses the validator
@@ -20,27 +16,6 @@ DISTURBANCES = (
     Event.DISK_FULL,
     Event.VOTE_MISSED,
 )
-
-
-def draw_spread_story(seed: int) -> Story:
-    """The version fails everywhere with an odd seed, and otherwise on one host. The first two seeds
-    have the plainest network, whose turns are short enough for all to come before the plan's time."""
-    chance, fails_everywhere = random.Random(f"{seed} spread"), seed % 2 == 1
-    is_plain = seed in SPREAD_SEEDS[:2]
-    count = 4 if is_plain else chance.choice((4, 5))
-    drivers = ("process",) if is_plain else ("process", "systemd", "docker", "command")
-    plan = {
-        "do": "upgrade the network",
-        "kind": "rolling",
-        "seconds": 0 if is_plain else 480,
-        "bad_build": "" if fails_everywhere else "exits early",
-        "version": {"behaviour": "exits early" if fails_everywhere else "good"},
-        "after": "the beginning",
-        "wait": 0,
-        "host": chance.randrange(count),
-    }
-    hosts = {f"{number} driver": chance.choice(drivers) for number in range(count)}
-    return Story({"chain": f"kira, {count} validators", **hosts}, [plan])
 
 
 def list_runs(host: HostRecord, upgrade: Upgrade) -> list[Run]:

@@ -1,5 +1,5 @@
 """What can happen in a network, in addition to the steps of one host. Each step gets the host on
-which it happens, or whose operator does it."""
+which it happens, or whose operator does it. step_table.py lists them."""
 
 import asyncio
 import shutil
@@ -13,13 +13,12 @@ from ..host.driver_docker import make_id
 from ..host.host import wait_until
 from ..machine.clock import EPOCH_S, now
 from ..network import BASE_PORT, BLOCK_S, DEVNET, FOLDER, format_url
-from ..steps import STEPS, StepKind, crash_host, kill_at_work, update_program
+from ..steps import crash_host, kill_at_work, update_program
 from ..votes import SCHEDULING_S
 from .cluster import Cluster
 from .history import FIRST_SOFTWARE, HALTING_KINDS, Upgrade
 from .host import NetworkHost
 from .plain import PlainNode
-from .pool import upgrade_pool
 
 Drawn = dict[str, Any]
 ENROLMENT_S = 300  # the least that agents accept
@@ -243,7 +242,19 @@ async def propose_too_late(host: NetworkHost, restarts: bool) -> None:
         await host.type("stagger reboot")
 
 
-async def retry_with_fix(host: NetworkHost, behaviour: str, changes: int) -> None:
+async def retry_with_fix(
+    host: NetworkHost, behaviour: str, changes: int, others_follow_s: float = 0
+) -> None:
+    """Unless `others_follow_s` is 0, the other operators bring the fix too, so far apart."""
+    cluster = host.cluster
+    tasks = [cluster.start_on(host, bring_fix(host, behaviour, changes))]
+    for other in (other for other in cluster.hosts if others_follow_s and other is not host):
+        await asyncio.sleep(others_follow_s)
+        tasks.append(cluster.start_on(other, bring_fix(other, behaviour, 0)))
+    await asyncio.gather(*tasks)
+
+
+async def bring_fix(host: NetworkHost, behaviour: str, changes: int) -> None:
     """KIRA.md, "A fix for a fork without a block". The fix has a version number of its own, and
     behaves so. Unless `changes` is 0, stagger is killed after that many changes of the retry."""
     upgrade, is_scripted = (
@@ -257,7 +268,7 @@ async def retry_with_fix(host: NetworkHost, behaviour: str, changes: int) -> Non
         upgrade.software if is_scripted else upgrade.fix, upgrade.fix, {"behaviour": behaviour}
     )
     if is_scripted:
-        shutil.rmtree(VERSIONS / fix.name)
+        shutil.rmtree(VERSIONS / fix.name, ignore_errors=True)
         host.stage(fix)
     else:
         await insist(
@@ -358,27 +369,3 @@ async def let_spare_sign(host: NetworkHost, seconds: float) -> None:
         spare.kill()
         shift.until = now()
         host.recorder.log("spare", "stops")
-
-
-NETWORK_STEPS = STEPS | {
-    "upgrade the network": StepKind(
-        upgrade_network,
-        0,
-        {
-            "kind": tuple(PLAN_OPTIONS),
-            "seconds": (60, 60, 60, 150),
-            "bad_build": ("", "", "", "", "", "exits early", "hangs", "wrong app hash"),
-        },
-    ),
-    "upgrade the pool": StepKind(upgrade_pool, 0),
-    "retry with a fix": StepKind(
-        retry_with_fix, 0, {"behaviour": ("good", "signs nothing"), "changes": (0,)}
-    ),
-    "propose too late": StepKind(propose_too_late, 0, {"restarts": (False, True)}),
-    "halt the chain": StepKind(cut_other_links, 0, {"seconds": (45, 200)}),
-    "cut the link": StepKind(cut_link, 0, {"seconds": (20, 90, 240)}),
-    "crash all hosts": StepKind(crash_all_hosts, 0, {"seconds": (20, 90)}),
-    "update stagger": StepKind(update_two_hosts, 0),
-    "reset the node": StepKind(reset_node, 0, {"stops_agent": (True, False)}),
-    "let a spare sign": StepKind(let_spare_sign, 0, {"seconds": (240, 130)}),
-}
