@@ -5,13 +5,13 @@
 #                               cores, once the packages are installed
 #     sh tests/run.sh more      what a commit must pass beyond that (.ci/run): all units under sanitizers, the slow commands and models,
 #                               lints, simulated networks, broken variants of the rules, agents in turns, forks and switches, and the package
-#     sh tests/run.sh release   the gate: is a release good? The chaos seeds that were ever fixed, gaiad with tmkms, sekaid's turns, fork
-#                               and return, dcld if $STAGGER_DCLD is set, the first day under systemd, and the update from the last release.
-#                               It needs root, Go and cargo, fails if a test is skipped, continues where it was stopped, and ends with one table
+#     sh tests/run.sh release   the gate: is a release good? 1,000 stories of the chaos test that follow from the version number, of which
+#                               only harm counts; gaiad with tmkms, sekaid's turns, fork and return, dcld if $STAGGER_DCLD is set, the first
+#                               day under systemd, and the update from the last release. It needs root, Go and cargo, fails if a test is
+#                               skipped, continues where it was stopped, and ends with one table
 #     sh tests/run.sh long      networks of processes, most of them on a virtual clock: upgrades, kills, the runbook; before them,
-#                               the quick commands under sanitizers; also every seed of the chaos
-#                               test that was ever mended
-#     sh tests/run.sh seeds     all stories of the chaos test, then the other sweeps over seeds and moments, and all commands under
+#                               the quick commands under sanitizers; also the stored stories of the chaos test
+#     sh tests/run.sh seeds     2,500 seeds of the chaos test, then the other sweeps over seeds and moments, and all commands under
 #                               sanitizers; it takes hours, and continues where it was stopped
 #     sh tests/run.sh real      real nodes and programs: gaiad, wasmd, tmkms, sekaid, simd, CometBFT, cosmovisor, dockerd, systemd, serf,
 #                               the last release; those that are missing are built first, with Go and cargo (tests/real/README.md). It also
@@ -63,9 +63,16 @@ if [ "${1-}" = seeds ]; then
     cmake --preset san
     cmake --build --preset san
 fi
-case "${1-}" in
-real | release) exec python3 -B -m tests.tools.resume "$runs" ;;
-esac
+if [ "${1-}" = release ]; then
+    searched=0
+    python3 -B -m tests.chaos --gate --logs build/dev/chaos/logs || searched=$?
+    [ "$searched" -lt 128 ] || exit "$searched" # it was stopped
+    tested=0
+    python3 -B -m tests.tools.resume "$runs" || tested=$?
+    [ "$searched" = 0 ] || echo "gate has failed, because the chaos test has not passed; python3 -m tests.chaos --gate says why"
+    exit $((searched ? 1 : tested))
+fi
+[ "${1-}" != real ] || exec python3 -B -m tests.tools.resume "$runs"
 for preset in $runs; do
     [ "$preset" != more ] || wait "$packaging"
     case "$preset" in

@@ -27,6 +27,8 @@ from .comparisons import (
     repeat_series,
 )
 from .expected import EXPECTED, Listed, parse_expected
+from .gate import GATE_STORIES, decide_gate, list_gate_seeds, read_version
+from .host.agent import STAGGER
 from .judge import INVARIANTS
 from .ledger import list_harness_sources, list_program_parts, name_ledger
 from .machine.sandbox import Unavailable
@@ -77,6 +79,14 @@ def parse_options() -> argparse.Namespace:
         const="*",
         metavar="PATTERN",
         help="the stories of stories.jsonl; such as 'network-*' or '*spare*'",
+    )
+    stories.add_argument(
+        "--gate",
+        action="store_true",
+        help=(
+            f"{GATE_STORIES} seeds that follow from the program's version, with --resume and "
+            "--no-shrink; only harm fails the run"
+        ),
     )
     stories.add_argument("--story", help="one story as JSON, as a failure prints it")
     stories.add_argument(
@@ -192,6 +202,8 @@ def parse_options() -> argparse.Namespace:
         parser.error("--twice needs --seeds, --stored or --story")
     if options.jobs < 1:
         parser.error("--jobs takes a number above 0")
+    if options.gate:
+        options.resume = options.no_shrink = True
     return options
 
 
@@ -286,6 +298,8 @@ def list_series(options: argparse.Namespace, runner: Runner) -> list[Series]:
             make_release_series(runner, make_release_runner()),
             make_update_series(runner, make_release_runner()),
         ]
+    if options.gate:
+        return [make_seed_series(runner, list_gate_seeds(read_version(runner.files[STAGGER])))]
     if options.kills is not None:
         return [make_kill_series(runner, options.kills, options.sample)]
     if options.as_released is not None:
@@ -350,7 +364,11 @@ def run_stories(options: argparse.Namespace, scratch: Path) -> int:
     printer.print_failures(runner, listed=True)
     printer.print_failures(runner, listed=False)
     printer.print_verdict()
-    return report.decide_status()
+    if not options.gate:
+        return report.decide_status()
+    status, reason = decide_gate(report)
+    print(reason)
+    return status
 
 
 def main() -> int:

@@ -10,7 +10,7 @@ from .expected import Listed
 from .judge.excuses import EXCUSES
 from .runner import Result
 from .summary import Summary
-from .tally import format_comparisons, format_table
+from .tally import format_comparisons, format_preconditions, format_table
 
 REPEATS = 5
 Failures = dict[tuple[str, str], list[str]]  # the names of the stories, by invariant and kind
@@ -105,9 +105,10 @@ class Report:
             sum(summary.story_s for summary in summaries),
             sum(summary.processor_s for summary in summaries),
         )
+        total = sum(reached.values(), Counter[str]())
         return (
-            f"{format_table(reached)}\n\n"
-            f"{format_comparisons(sum(reached.values(), Counter()))}{count} stories, with a median "
+            f"{format_table(reached)}\n\n{format_preconditions(total)}\n\n"
+            f"{format_comparisons(total)}{count} stories, with a median "
             f"of {statistics.median(summary.steps for summary in summaries):g} steps; on average "
             f"{story_s / count / 60:.0f} minutes of a story in {processor_s / count:.1f} s of "
             f"processor time; {sum(summary.lag_s > 0 for summary in summaries)} with lag"

@@ -19,7 +19,7 @@ from pathlib import Path
 from . import network
 from .history import History
 from .host.agent import STAGGER
-from .judge import Violation, judge
+from .judge import Violation, judge, list_reached_preconditions
 from .machine import clock, puppets
 from .machine.sandbox import Failure, Sandbox
 from .networks.history import NetworkHistory
@@ -73,7 +73,7 @@ def play_and_judge(story: Story, patience_s: float, keeps_files: bool) -> Result
     verdict = judge_network(history) if isinstance(history, NetworkHistory) else judge(history)
     result.violations, result.excuses = verdict.violations, verdict.excuses
     result.reached = sum(map(count_reached, hosts), Counter())
-    result.reached["stories"] = 1
+    result.reached.update(["stories", *list_reached_preconditions(history)])
     return result
 
 

@@ -5,6 +5,7 @@ from collections import Counter
 from itertools import pairwise
 
 from .history import Actor, Event, History
+from .judge import HARMS
 
 COLUMNS = ("stories", "turns", "at once", "restores", "by hand", "upgrades", "kills", "mid-work")
 LEGEND = (
@@ -71,6 +72,11 @@ def format_table(reached: dict[tuple[str, str], Counter[str]]) -> str:
         + "\n"
         + LEGEND
     )
+
+
+def format_preconditions(reached: Counter[str]) -> str:
+    rows = (f"{reached[name]:7}  {name}" for name in sorted(HARMS))
+    return "\n".join(["stories  in which stagger had an occasion for this harm", *rows])
 
 
 def format_comparisons(reached: Counter[str]) -> str:

@@ -12,8 +12,9 @@ import pytest
 from tests.chaos.__main__ import RULES, parse_seeds
 from tests.chaos.campaign import play_campaign
 from tests.chaos.expected import EXPECTED, parse_expected
+from tests.chaos.gate import decide_gate, list_gate_seeds
 from tests.chaos.history import History
-from tests.chaos.judge import Violation
+from tests.chaos.judge import HARMS, Violation
 from tests.chaos.ledger import (
     list_harness_sources,
     list_program_parts,
@@ -52,7 +53,7 @@ class Player:
                     story,
                     history,
                     violations,
-                    Counter(stories=1, turns=2),
+                    Counter({"stories": 1, "turns": 2, "harm-lost-data": int(name) % 2}),
                     {"no-room"} if int(name) % 2 else set(),
                     error="no devnet" * (int(name) in self.errors),
                 ),
@@ -60,7 +61,7 @@ class Player:
 
     def run(self, seeds, ledger=None, listed=(), progress=None):
         report = Report(set(listed))
-        series = Series({str(seed): Story({}, []) for seed in seeds}, self.play)
+        series = Series({str(seed): Story({}, [{}] * (seed % 10)) for seed in seeds}, self.play)
         play_campaign(
             [series],
             report,
@@ -116,6 +117,32 @@ def test_the_report_counts_the_stories_of_each_excuse():
     used, unused = Player().run([1, 2, 3]).format_excuses().split("never applied: ")
     assert [line.split()[:2] for line in used.splitlines()[1:]] == [["2", "no-room"]]
     assert "no-home" in unused and "no-room" not in unused
+
+
+def test_the_report_has_the_median_of_steps_and_the_occasions_for_each_harm():
+    totals = Player().run([1, 2, 9]).format_totals()
+    assert "a median of 2 steps" in totals
+    counts = {line.split()[1]: line.split()[0] for line in totals.splitlines() if "harm-" in line}
+    assert counts == dict.fromkeys(HARMS, "0") | {"harm-lost-data": "2"}
+
+
+class TestGate:
+    def test_each_version_has_a_thousand_seeds_of_its_own(self):
+        versions = ("0.9.0", "0.9.1", "0.10.0", "0.10.1", "1.0.0", "1.0.10", "1.1.0")
+        assert len({seed for one in versions for seed in list_gate_seeds(one)}) == 7000
+        assert list_gate_seeds("0.10.0-rc1") == list(range(10_000_001, 10_001_001))
+
+    @pytest.mark.parametrize("harm", sorted(HARMS))
+    def test_harm_fails_it(self, harm):
+        assert decide_gate(Player({2: [harm]}).run([1, 2]))[0] == 1
+
+    def test_any_other_violation_is_only_listed(self):
+        report = Player({2: ["whole"]}).run([1, 2])
+        assert (decide_gate(report)[0], report.format_verdict()) == (0, "violated: whole")
+
+    @pytest.mark.parametrize(("errors", "status"), [([1, 2], 0), ([1, 2, 3], 2)])
+    def test_it_does_not_pass_on_stories_that_were_not_judged(self, errors, status):
+        assert decide_gate(Player(errors=errors).run(range(1, 101)))[0] == status
 
 
 class TestOptions:
