@@ -1,5 +1,5 @@
 # Fleets: a devnet whose nodes belong to agents, judged from its blocks. FLEET_SEED repeats what is killed, and FLEET_LOOPBACK=1 does
-# without namespaces.
+# without namespaces. What a story of the chaos test can play belongs into its stories.jsonl, and not here.
 
 stagger_script(fleet_judge_test run 60)
 stagger_pytest(test_late_votes unit 60 test_late_votes.py)
@@ -10,12 +10,11 @@ stagger_script(fleet_switch run 300 ON_CLOCK)
 foreach(name IN ITEMS reboot kills effects height)
     stagger_script(fleet_${name} fleet 900 ON_CLOCK)
 endforeach()
-foreach(name IN ITEMS late_exit height_all pool rolling quiet rehearse fork_late fork_dark fork_off fork_lacking fork_unfetched
-        rolling_command fork_command switch_command sentries_halts sentries_return sentries_rolling services services_rolling services_late
-        services_hard open early_switch early_silent early_return early_fork)
+foreach(name IN ITEMS rolling quiet rehearse fork_lacking fork_unfetched sentries_halts sentries_return sentries_rolling services
+        services_rolling services_late services_hard open early_switch early_silent early_return early_fork)
     stagger_script(fleet_${name} long 900 ON_CLOCK)
 endforeach()
-foreach(name IN ITEMS fork_systemd switch_systemd rolling_systemd copied_binary)
+foreach(name IN ITEMS rolling_systemd copied_binary)
     stagger_script(fleet_${name} long 900 ON_CLOCK TOOLS systemd_standin)
 endforeach()
 if(TARGET liar)

@@ -3,7 +3,7 @@ fetch the binary, build the next genesis, agree on it and start the new chain. T
 version that does not start, and the previous chain continues.
 
     STAGGER=build/dev/stagger python3 -m tests.fleet.fork [--validators N] [--block-time TIME] [--broken END] [--kills N]
-        [--switch | --quiet | --late | --lacking | --off | --dark | --unfetched | --rolling] [--driver process|docker|building|systemd|command]
+        [--switch | --quiet | --lacking | --unfetched | --rolling] [--driver process|docker|building|systemd]
 
 Judged from the blocks: every node is on one and the same chain in the end, and its first block is
 where nobody had signed.
@@ -32,7 +32,6 @@ from tests.fleet.fleet import Fleet, Host
 from tests.fleet.judge import Rule, judge_permits, read, turns_of, unix
 from tests.fleet.place import Place, own_world
 from tests.fleet.supervisors import (
-    CommandDriverMixin,
     DockerDriverMixin,
     EngineFleet,
     Missing,
@@ -44,7 +43,6 @@ from tests.support.wire import Account, broadcast, coins_to_self
 
 OLD, GOOD, NEXT = "v0.4.13", "v0.4.14", "v0.4.16"
 AHEAD_S = 80  # the agents look at the plan every 30 s
-SLOW_S = 20  # the time to read a large state; longer than an agent waits for blocks
 TRIAL = 60
 # the longest gap between blocks: a round without its proposer, plus slack for this machine
 STILL_S = 5
@@ -55,7 +53,6 @@ KILLED_RESTART_S = 25
 class ForkHost(Host):
     """A host whose home and binaries behave like those of a real KIRA node."""
 
-    comes_back = True  # whether something restarts a node that has exited
     size = 5000  # the mempool size that its operator has set
 
     def make(self, versions: list[str]) -> None:
@@ -257,10 +254,6 @@ class SystemdHost(SystemdDriverMixin, ForkHost):
     pass
 
 
-class CommandHost(CommandDriverMixin, ForkHost):
-    comes_back = False
-
-
 class DockerFleet(EngineFleet, ForkFleet):
     host_class, brought = DockerHost, (GOOD,)
 
@@ -295,16 +288,11 @@ class SystemdFleet(ForkFleet):
     host_class = SystemdHost
 
 
-class CommandFleet(ForkFleet):
-    host_class, brought = CommandHost, (GOOD,)
-
-
 FLEETS = {
     "process": ForkFleet,
     "docker": DockerFleet,
     "building": BuildingFleet,
     "systemd": SystemdFleet,
-    "command": CommandFleet,
 }
 
 
@@ -313,7 +301,7 @@ def kill_at_random(fleet: ForkFleet, kills: int) -> None:
     agents."""
     for _ in range(kills):
         host = random.choice(fleet.hosts)
-        if random.random() < 0.7 or not host.comes_back:
+        if random.random() < 0.7:
             host.signal(signal.SIGKILL)
         else:
             host.node_signal(signal.SIGKILL)
@@ -455,68 +443,6 @@ def rehearse(fleet: ForkFleet, bad: str) -> None:
     fleet.wait_all_sign()
     assert not list(fleet.net.dir.glob("node/*/data-rehearsal")), "a rehearsal has left something"
     print("all have rehearsed", flush=True)
-
-
-def play_late_agent(fleet: ForkFleet) -> None:
-    """One agent is down at the halt. When it returns, its node exits some time after each start,
-    and no node has the old chain."""
-    away, *others = fleet.hosts
-    leaving = threading.Timer(AHEAD_S - 10, away.end)
-    leaving.start()
-    fleet.plan(GOOD, 1, "fork-2", *fleet.release())
-    leaving.join()
-    for host in others:
-        poll(
-            lambda host=host: host.seen()[0] == "fork-2",
-            f"node {host.number} is on the new chain",
-            fleet.patience_s,
-            0.2,
-        )
-    away.node_signal(signal.SIGKILL)
-    poll(lambda: not away.seen()[0], "the last node of the old chain is gone")
-    program = away.old_program()
-    program.write_text(
-        program.read_text().replace("exec ", f'[ "$1" = start ] && sleep {SLOW_S}\nexec ', 1)
-    )
-    away.start()
-    fleet.wait_on("fork-2", 5)
-    print("who was away has followed", flush=True)
-
-
-def play_host_without_power(fleet: ForkFleet) -> None:
-    """One host is off during the halt. Its data end before the halt, and no node has the old
-    chain's remaining blocks."""
-    gone, *others = fleet.hosts
-    leaving = threading.Timer(AHEAD_S - 15, lambda: (gone.end(), gone.node_signal(signal.SIGKILL)))
-    leaving.start()
-    fleet.plan(GOOD, 1, "fork-2", *fleet.release())
-    leaving.join()
-    for host in others:
-        poll(
-            lambda host=host: host.seen()[0] == "fork-2",
-            f"node {host.number} is on the new chain",
-            fleet.patience_s,
-            0.2,
-        )
-    gone.start()
-    fleet.wait_on("fork-2", 5)
-    print("who was off has followed", flush=True)
-
-
-def play_total_power_failure(fleet: ForkFleet) -> None:
-    """All hosts lose power at the halt, before any agent has seen the last block, and no node
-    reports it afterwards."""
-    when = fleet.propose(GOOD, 1, "fork-2", *fleet.release())
-    poll(lambda: time.time() > when - 1, f"{GOOD} is almost due", AHEAD_S + 5, 0.1)
-    for host in fleet.hosts:
-        host.signal(signal.SIGSTOP)
-    for host in fleet.hosts:
-        poll(lambda host=host: has_halted(fleet.url(host.number)), f"node {host.number} stands")
-    for host in fleet.hosts:
-        host.node_signal(signal.SIGKILL)
-        host.signal(signal.SIGKILL)
-    fleet.wait_on("fork-2", 5)
-    print("the new chain runs", flush=True)
 
 
 def play_unready_host(fleet: ForkFleet) -> None:
@@ -765,13 +691,6 @@ def main() -> None:
     parser.add_argument("--quiet", action="store_true", help="only what becomes of transactions")
     parser.add_argument("--rolling", action="store_true", help="a plan for which no chain stops")
     parser.add_argument("--rehearse", action="store_true", help="only what comes before the halt")
-    parser.add_argument("--late", action="store_true", help="one agent is away at the halt")
-    parser.add_argument(
-        "--off", action="store_true", help="one host is without power over the halt"
-    )
-    parser.add_argument(
-        "--dark", action="store_true", help="all hosts are without power at the halt"
-    )
     parser.add_argument("--lacking", action="store_true", help="one host is not ready for it")
     parser.add_argument(
         "--unfetched", action="store_true", help="the program is not to be had before the halt"
@@ -807,12 +726,6 @@ def main() -> None:
                 play_rolling_upgrade(fleet)
             elif options.rehearse:
                 rehearse(fleet, bad)
-            elif options.late:
-                play_late_agent(fleet)
-            elif options.off:
-                play_host_without_power(fleet)
-            elif options.dark:
-                play_total_power_failure(fleet)
             elif options.lacking:
                 play_unready_host(fleet)
             elif options.unfetched:

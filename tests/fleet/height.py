@@ -1,24 +1,21 @@
 """Tests that agents take a DCL pool through an upgrade at a height with no operator present. Each
-agent backs up, switches binaries and starts its node, while agents and nodes are killed.
+agent backs up, switches binaries and starts its node, although two nodes crash before the height.
 
-    STAGGER=build/dev/stagger python3 -m tests.fleet.height [--seed S] [--validators N] [--kills N]
+    STAGGER=build/dev/stagger python3 -m tests.fleet.height
 
 In the end every node runs the new program, all of them sign, and each home holds a backup of before
 that belongs to the old one.
 """
 
-import argparse
 import json
-import os
-import random
 import signal
 import subprocess
-import time
 
 from tests.fleet.fleet import Fleet, Host, Refusal
 from tests.fleet.place import Place, own_world
 from tests.support.net import STAGGER, Devnet, need_stagger, poll
 
+VALIDATORS = 4
 AHEAD = 90  # blocks from the vote to the height: the agents look at the plan every 30 s
 BEFORE = "made by the old program"
 
@@ -160,23 +157,6 @@ def assert_upgrade_announced(fleet, height):
     assert "cosmovisor/upgrades/v2/bin/node" in told, told
 
 
-def kill_around_height(fleet, rng, kills, height):
-    """Makes agents die after single steps of the upgrade, and sends SIGKILL to random agents and
-    nodes."""
-    for host in fleet.hosts:
-        host.restart(
-            *({"STAGGER_TEST_DIE_AT": str(rng.randrange(20, 90))} for _ in range(rng.randrange(3)))
-        )
-    poll(lambda: fleet.net.height() >= height - 2, "the height comes", fleet.patience_s)
-    for _ in range(kills):
-        host = rng.choice(fleet.hosts)
-        if rng.random() < 0.6:
-            host.signal(signal.SIGKILL)
-        else:
-            host.node_signal(signal.SIGKILL)
-        time.sleep(rng.random())  # the random timing is what is tested
-
-
 def crash_hosts_before_height(fleet, height):
     """One agent stops some blocks before the height, and its node dies at it. A different node
     crashes a few blocks before, after its agent has recorded the plan."""
@@ -204,27 +184,16 @@ def crash_hosts_before_height(fleet, height):
 
 
 def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument(
-        "--seed", type=int, default=int(os.environ.get("FLEET_SEED") or random.randrange(10**6))
-    )
-    parser.add_argument("--validators", type=int, default=7)
-    parser.add_argument("--kills", type=int, default=20)
-    options = parser.parse_args()
     need_stagger()
     own_world()
-    print(f"seed {options.seed}", flush=True)
     with (
-        Place(options.validators, cables=False) as place,
+        Place(VALIDATORS, cables=False) as place,
         HeightFleet(place, "500ms", ["v2"]) as fleet,
     ):
         fleet.wait_all_sign()
         height = schedule_upgrade(fleet, "v2")
         assert_upgrade_announced(fleet, height)
-        if not options.kills:
-            crash_hosts_before_height(fleet, height)
-        else:
-            kill_around_height(fleet, random.Random(options.seed), options.kills, height)
+        crash_hosts_before_height(fleet, height)
         for host in fleet.hosts:
             poll(
                 lambda host=host: host.version() == "v2",
@@ -249,11 +218,8 @@ def main():
                 fleet.patience_s,
                 0.5,
             )
-        # a node that was killed may be started anew just when it needs the new program
-        fleet.quiet(*["broken: step failed: start"] if options.kills else [])
-    print(
-        f"height {height}: {options.validators} nodes with the new program, {options.kills} kills"
-    )
+        fleet.quiet()
+    print(f"height {height}: {VALIDATORS} nodes with the new program")
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 """Mixins that run the nodes of fork.py's network under other runtime drivers: containers of the
-test's own dockerd, units of a mock systemd, or an operator's commands.
+test's own dockerd, or units of a mock systemd.
 
     class DockerHost(DockerDriverMixin, ForkHost): ...
 """
@@ -19,50 +19,11 @@ from tests.runtime.test_runtime_systemd import STANDIN, Bus
 from tests.support.docker_engine import Engine, Missing
 
 __all__ = [
-    "CommandDriverMixin",
     "DockerDriverMixin",
     "EngineFleet",
     "Missing",
     "SystemdDriverMixin",
 ]
-
-# One script for all of an operator's commands. The files `now` and `before` hold the installed and
-# the previous version.
-COMMANDS = """here={here}; tree={tree}; now=$(cat $here/now)
-case "$1" in
-stop) kill $(cat $here/pid) 2>/dev/null; while kill -0 $(cat $here/pid) 2>/dev/null; do sleep 0.05; done ;;
-start) setsid $tree/$now/bin/node start --home {home} </dev/null >>$here/node.log 2>&1 & echo $! >$here/pid ;;
-reinit) [ "$now" = "upgrades/$STAGGER_TURN_TARGET" ] || {{ echo $now >$here/before; echo "upgrades/$STAGGER_TURN_TARGET" >$here/now; }} ;;
-restore) cp $here/before $here/now ;;
-health) kill -0 $(cat $here/pid) ;;
-program) shift; [ -z "$STAGGER_TURN_TARGET" ] || now="upgrades/$STAGGER_TURN_TARGET"; exec $tree/$now/bin/node "$@" ;;
-esac
-"""
-
-
-class CommandDriverMixin:
-    """Runs a host's node with the driver `command`."""
-
-    def runtime(self: Any) -> list[str]:
-        script = self.dir / "node.sh"
-        script.write_text(
-            COMMANDS.format(here=self.dir, tree=f"{self.tree}/cosmovisor", home=self.tree)
-        )
-        (self.dir / "now").write_text("genesis\n")
-        words = ("stop", "start", "reinit", "restore", "health", "program")
-        return [
-            "driver = command",
-            "[command]",
-            *(f"{word} = sh {script} {word}" for word in words),
-            "[process]",
-            f"home = {self.tree}",
-            "[upgrade]",
-            "mode = auto",
-        ]
-
-    def start(self: Any) -> None:
-        subprocess.run(["sh", self.dir / "node.sh", "start"], check=True, stdin=subprocess.DEVNULL)
-        super().start()  # type: ignore[misc]
 
 
 class MockUnit:
