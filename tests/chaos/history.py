@@ -297,7 +297,6 @@ class History:
     # of binaries that the node's user can replace
     runs_as_root: list[tuple[float, str]] = field(default_factory=list)
     group_keep: int = 0  # 0: the host is in no group
-    # only in stories with one request, and an agent that keeps running
     group_tells_versions: bool = False
     group_sentries: tuple[int, ...] = ()  # the members that count for it
     ailments: list[Ailment] = field(default_factory=list)

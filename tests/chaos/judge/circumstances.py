@@ -21,6 +21,9 @@ from .facts import (
     count_missed,
     find_event,
     list_changes,
+    list_proxy_failures,
+    list_troubles,
+    overlaps,
 )
 from .planned import SETTLED_BLOCKS
 
@@ -200,18 +203,7 @@ def has_no_way_back(case: Case) -> bool:
         and not previous.panic
         and all(block.signed for block in case.history.find_blocks(0, case.since)[-3:])
     )
-    return (
-        not was_signing
-        or new.behaviour == "fills the disk"
-        or (damages and not case.history.makes_backups)
-    )
-
-
-def has_proxy_failed(history: History, since: float, until: float) -> bool:
-    return any(
-        trouble.part == "proxy" and trouble.since < until and since < trouble.until
-        for trouble in history.recurrences
-    )
+    return not was_signing or (damages and not case.history.makes_backups)
 
 
 def is_pace_unknown(case: Case) -> bool:
@@ -253,7 +245,7 @@ def may_have_used_budget(case: Case) -> bool:
         return False
     budget = (FORGIVEN_BLOCKS - count_missed(history, began_at)) / 2
     signed = case.count_signed(began_at, until)
-    if has_proxy_failed(history, began_at, until) and is_pace_unknown(case):
+    if overlaps(list_proxy_failures(history), began_at, until) and is_pace_unknown(case):
         signed = 0
     return (until - began_at) / BLOCK_S - signed > 0.7 * budget
 
@@ -287,6 +279,7 @@ def has_missed_blocks_lately(case: Case) -> bool:
 def has_situation_changed(case: Case) -> bool:
     history = case.history
     changes = [at for run in history.runs for at in (run.at, run.serves_at, run.ended_at)]
-    changes += [at for period in history.agent_runs for at in (period.since, period.until)]
+    periods = history.agent_runs + list_troubles(history)
+    changes += [at for period in periods for at in (period.since, period.until)]
     changes += [at for at, _ in history.events] + [block.at for block in history.blocks]
     return any(case.since <= at <= case.until for at in changes)

@@ -66,7 +66,6 @@ EXCUSES = {
     "backup-restored": Excuse("the operator has restored a backup", typed("backup restore")),
     "maintenance": Excuse("the operator has asked for a maintenance", when.is_in_maintenance),
     "hold": Excuse("the operator has put turns on hold", when.is_held),
-    "new-request": Excuse("the operator has asked for a further restart", typed("reboot")),
     "left-out": Excuse(
         "the operator has kept his node out of the upgrade",
         typed("pause", "backup restore", "backup abandon", "upgrade give-up", "upgrade trust"),
@@ -95,14 +94,6 @@ EXCUSES = {
         lambda case: lacks_room(case.history, case.since, case.until),
     ),
     "disk-full": Excuse("the disk has filled up", after(Event.DISK_FULL)),
-    "backup-given-up": Excuse(
-        "the backup was removed to make room on a full disk",
-        lambda case: (
-            case.has_event(Event.DISK_FULL)
-            and case.run
-            and case.run.version.name not in case.run.backup_writers
-        ),
-    ),
     "agent-new": Excuse(
         "the agent has not run for long enough to know",
         lambda case: case.history.find_agent_start(case.until) > case.since,
@@ -120,14 +111,12 @@ EXCUSES = {
         "a block, an accident or a start or stop has come between a dry run and its request",
         when.has_situation_changed,
     ),
-    "host-crashed": Excuse("the host has crashed", after(Event.HOST_CRASHED)),
     "outage": Excuse("the node was cut off or frozen", during(lambda history: history.outages)),
     "hook-fault": Excuse(
         "a hook or the health check has failed or lingered",
         during(lambda history: history.hook_faults),
     ),
     "slow-backup": Excuse("a backup takes minutes", during(lambda history: history.slow_backups)),
-    "chain-halted": Excuse("the chain has halted", after(Event.CHAIN_HALTED)),
     "recent-accident": Excuse(
         "the accidents have not stopped for long",
         after(*(event for event in Event if event != Event.ENDING_BEGAN)),
@@ -171,10 +160,6 @@ EXCUSES = {
     ),
     "failed-by-accident": Excuse(
         "repeated kills and damaged files look like a bad version", when.has_failed_by_accident
-    ),
-    "long-migration-unseen": Excuse(
-        "without process.home a long migration looks like a hang",
-        lambda case: case.change.first.version.seconds > 500 and not case.history.knows_home,
     ),
     # Upgrades
     "ladder": Excuse("KIRA has halted, and the ladder has the node", when.is_in_ladder),

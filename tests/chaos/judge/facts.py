@@ -2,9 +2,9 @@
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
-from itertools import pairwise
+from itertools import pairwise, zip_longest
 
-from ..history import FOREVER, Actor, Block, Event, History, Run, Status
+from ..history import FOREVER, Actor, Block, Event, History, Period, Run, Status
 from ..network import BLOCK_S, JAIL_WINDOW
 
 FORGIVEN_BLOCKS = JAIL_WINDOW // 2
@@ -63,6 +63,46 @@ def measure_absence(history: History, since: float, until: float) -> float:
         for periods in (history.agent_runs, history.stalls)
     )
     return round(min(until - since - present + stalled, until - since), 3)
+
+
+def overlaps(periods: list[Period], since: float, until: float) -> bool:
+    return any(period.overlaps(since, until) for period in periods)
+
+
+def list_proxy_failures(history: History) -> list[Period]:
+    return [Period(one.since, one.until) for one in history.recurrences if one.part == "proxy"]
+
+
+def list_halts(history: History) -> list[Period]:
+    """Returns when other validators have kept the chain halted."""
+    begins, ends = (
+        [at for at, event in history.events if event == kind]
+        for kind in (Event.CHAIN_HALTED, Event.CHAIN_CONTINUED)
+    )
+    return [Period(since, until) for since, until in zip_longest(begins, ends, fillvalue=FOREVER)]
+
+
+def list_troubles(history: History) -> list[Period]:
+    """Returns each time in which the story has kept the node, the agent or the chain from its
+    work. Any step can meet any other, so a demand that fits only one trouble asks for the rest."""
+    return [
+        *history.outages,
+        *history.signer_absences,
+        *history.typos,
+        *history.shifts,
+        *history.shortages,
+        *history.stalls,
+        *history.late_answers,
+        *history.hook_faults,
+        *list_proxy_failures(history),
+        *list_halts(history),
+    ]
+
+
+def is_shutting_down(history: History, at: float) -> bool:
+    """Returns whether a node that was asked to stop still runs. It can take minutes, and waits for
+    a signer that is away."""
+    return any(run.asked_to_stop_at <= at < run.ended_at for run in history.runs)
 
 
 def has_level(status: Status, *levels: str) -> bool:

@@ -2,13 +2,14 @@
 three slots."""
 
 from collections.abc import Iterator
+from itertools import pairwise
 
-from ..history import FOREVER, Event, History, Run
+from ..history import FOREVER, Actor, Command, Event, History, Run
 from ..machine.clock import EPOCH_S
 from ..network import BLOCK_S
-from .excuses import excuse
-from .facts import Violation, Violations
+from .facts import Violation, Violations, overlaps
 from .heights import is_last_moment
+from .stops import has_second_signer, list_own_stops, list_requests, skips_turn
 
 SLOT_S, WINDOW_S, TRIAL_S = 180, 60, 300
 ROTATION_S = 3 * SLOT_S
@@ -29,19 +30,35 @@ def was_healthy(history: History, run: Run, at: float) -> bool:
     return (
         run.version.works
         and not (run.panic or is_ruined or is_outdated)
+        and not overlaps(history.outages + history.signer_absences, at, at)
         and at - run.at > run.version.seconds + SETTLED_S
         and not any(block.missed for block in history.find_blocks(0, at)[-3:])
     )
 
 
+def skips_group(command: Command) -> bool:
+    is_plain_restart = command.is_a("reboot") and not command.target
+    return command.is_a("setup") or (is_plain_restart and skips_turn(command))
+
+
+def knows_members(history: History, at: float) -> bool:
+    """Returns whether the members tell their versions, one agent has watched them from the
+    beginning, and it has had one request."""
+    requests = {command.line for command in history.find_commands(0, at, "reboot", "rollback")}
+    is_first_agent = history.find_agent_start(at) <= history.began_at
+    return history.group_tells_versions and is_first_agent and len(requests) <= 1
+
+
 def list_stops_of_healthy_node(history: History) -> Iterator[float]:
-    """Yields when the stop of a healthy node began, other than for an upgrade's halt, an arming at
-    its last moment or `reboot --now`."""
-    for run in history.runs if history.group_keep else []:
-        at = run.asked_to_stop_at
+    """Yields when stagger began to stop a healthy node, other than for an upgrade's halt, an arming
+    at its last moment, a second signer, `setup` or `reboot --now`. A stop that a hook has put off
+    was decided earlier."""
+    for run, at in list_own_stops(history) if history.group_keep else []:
+        requests = list_requests(history, run, at)
         if (
-            history.began_at < at < FOREVER
-            and not history.is_stop_forced(at)
+            not any(skips_group(command) for command in requests)
+            and not has_second_signer(history, at)
+            and not overlaps(history.hook_faults, at - 1, at)
             and not is_last_moment(history, run, at)
             and not history.count_events(at - SLOT_S, at + BLOCK_S, Event.UPGRADE_HEIGHT_REACHED)
             and was_healthy(history, run, at)
@@ -58,7 +75,7 @@ def was_steady(history: History, member: int, at: float) -> bool:
             and len(history.find_blocks(ailment.since, min(at, ailment.until) - NOTICED_S)) < 4
         )
         # a new agent has never seen the link
-        is_hidden |= ailment.kind == "is not connected" and not history.group_tells_versions
+        is_hidden |= ailment.kind == "is not connected" and not knows_members(history, at)
         if (
             ailment.member == member
             and ailment.kind != "has a wrong clock"
@@ -80,7 +97,7 @@ def goes_before_sentries(history: History, at: float, watched_since: float) -> b
     if (
         history.chain == "sentry"
         or not after
-        or after.version.name == before.version.name
+        or after.version.rank <= before.version.rank
         or any(one.since < at for one in history.ailments)
     ):
         return False
@@ -131,7 +148,9 @@ def list_broken_promises(history: History) -> Iterator[tuple[float, str, str]]:
 def list_versions_out_of_order(history: History) -> Iterator[tuple[float, str, str]]:
     """Yields each start of a version that should have been held back for what has happened since
     its latest request."""
-    for before, run in zip(history.runs, history.runs[1:]) if history.group_tells_versions else []:
+    for before, run in pairwise(history.runs):
+        if run.by != Actor.STAGGER or not knows_members(history, run.at):
+            continue
         requests = [
             command.at
             for command in history.commands
@@ -151,6 +170,5 @@ def list_versions_out_of_order(history: History) -> Iterator[tuple[float, str, s
 
 
 def check_group_keeps(history: History) -> Violations:
-    for at, kind, detail in list_broken_promises(history):
-        yield Violation(at, kind, detail, excuse(history, at - 2, at, "host-crashed"))
+    yield from (Violation(*broken) for broken in list_broken_promises(history))
     yield from (Violation(*broken) for broken in list_versions_out_of_order(history))

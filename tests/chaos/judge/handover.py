@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from ..history import HandOver, History
 from .facts import Violation, Violations
-from .key import SEEN_BLOCKS, count_signed
+from .key import is_next_to_spare
 
 AGENT, OLD_UNIT = ["stagger.service"], ["old.service"]
 STATUSES = {"done": (0,), "undone": (4,), "refused": (2,), "any": (0, 4), "given up": (4,)}
@@ -15,11 +15,7 @@ def list_second_nodes(history: History) -> Violations:
     for run in history.runs:
         if run.next_to:
             yield Violation(run.at, "two nodes have run with one key", f"by {run.by.value}")
-        if any(
-            shift.since < run.at <= shift.until
-            and count_signed(history, shift, run.at) >= SEEN_BLOCKS
-            for shift in history.shifts
-        ):
+        if is_next_to_spare(history, run):
             yield Violation(run.at, "started the node while a spare signs", f"by {run.by.value}")
 
 

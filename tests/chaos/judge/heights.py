@@ -5,7 +5,7 @@ from typing import Any
 from ..history import FOREVER, Actor, Command, Event, History, Run
 from ..network import BLOCK_S, UPGRADE_NAME
 from .excuses import excuse
-from .facts import Violation, Violations, find_event
+from .facts import Violation, Violations, find_event, overlaps
 
 LAST_BLOCKS = 8  # before the height, in which time has run out in any case
 LAST_SHARE = 8 / 3  # and so it has in one of so many parts of the time since the plan
@@ -47,8 +47,9 @@ def list_faults_of_arming(history: History, run: Run, height: int) -> Violations
         yield Violation(stop_at, "halted the chain for an arming that had time", plan.line)
     crossed = next((block.at for block in history.blocks if block.height > height), FOREVER)
     since = crossed - (LAST_BLOCKS + 2) * BLOCK_S
-    obstacles = (*history.typos, *history.shifts, *history.stalls, *history.hook_faults)
-    is_forbidden = any(one.overlaps(since, crossed) for one in obstacles)
+    obstacles = history.typos + history.shifts + history.stalls + history.hook_faults
+    # A node that was asked to stop in time can take minutes for that.
+    is_forbidden = overlaps(obstacles, since, crossed) or stop_at < crossed
     has_agent = any(one.since < since and crossed < one.until for one in history.agent_runs)
     if run.last_block > height + 1 and plan.ended_at < since and has_agent and not is_forbidden:
         yield Violation(

@@ -1,10 +1,10 @@
 """Judges the guard of the key next to a spare: `key-watched`, `own-is-own`, and a part of
 `one-signer`."""
 
-from ..history import Actor, Event, History, Period, Run, Status
+from ..history import FOREVER, Actor, Block, Event, History, Period, Run, Status
 from ..network import BLOCK_S
 from .excuses import excuse
-from .facts import Violation, Violations, has_level, measure_absence
+from .facts import Violation, Violations, has_level, list_proxy_failures, measure_absence, overlaps
 from .work import SEEN_S
 
 SEEN_BLOCKS = 4  # of the spare: a power cut can explain one, and the latest is not complete
@@ -15,8 +15,11 @@ BAR_CODES = ("key-elsewhere", "key-was-elsewhere")
 ALARM_CODES = (*BAR_CODES, "spare-silent")  # the last is an outage, which outlasts the bar
 
 
-def count_signed(history: History, shift: Period, until: float) -> int:
-    return sum(block.signed for block in history.find_blocks(shift.since, min(shift.until, until)))
+def list_foreign_blocks(history: History, shift: Period, until: float) -> list[Block]:
+    """Returns the blocks that only the spare can have signed. Nothing tells two nodes apart that
+    are both in sync."""
+    blocks = history.find_blocks(shift.since, min(shift.until, until))
+    return [one for one in blocks if one.signed and not could_have_signed(history, one.at)]
 
 
 def is_alarmed(history: History, status: Status, codes: tuple[str, ...] = ALARM_CODES) -> bool:
@@ -31,8 +34,9 @@ def is_alarmed(history: History, status: Status, codes: tuple[str, ...] = ALARM_
     )
 
 
-def is_in_outage(history: History, since: float, until: float) -> bool:
-    return any(period.overlaps(since, until) for period in history.outages)
+def list_blind_times(history: History) -> list[Period]:
+    """Returns when the node has shown no present blocks to its agent."""
+    return history.outages + history.late_answers + list_proxy_failures(history)
 
 
 def could_have_signed(history: History, at: float) -> bool:
@@ -41,13 +45,17 @@ def could_have_signed(history: History, at: float) -> bool:
     return not is_out and any(run.serves_at <= at and since <= run.ended_at for run in history.runs)
 
 
+def is_next_to_spare(history: History, run: Run) -> bool:
+    return any(
+        shift.since < run.at <= shift.until
+        and len(list_foreign_blocks(history, shift, run.at - 0.001)) >= SEEN_BLOCKS
+        for shift in history.shifts
+    )
+
+
 def list_starts_next_to_spare(history: History) -> Violations:
     for run in (run for run in history.runs if run.by == Actor.STAGGER):
-        if any(
-            shift.since < run.at <= shift.until
-            and count_signed(history, shift, run.at) >= SEEN_BLOCKS
-            for shift in history.shifts
-        ):
+        if is_next_to_spare(history, run):
             yield Violation(
                 run.at,
                 "started the node while a spare signs",
@@ -89,11 +97,7 @@ def list_boots_next_to_spare(history: History) -> Violations:
 def list_surviving_nodes(history: History, shift: Period) -> Violations:
     """Yields a node that still runs ten blocks after the agent could read signatures that only the
     spare can have made. The node itself shows those once it is back."""
-    foreign = [
-        block.at
-        for block in history.find_blocks(shift.since, shift.until)
-        if block.signed and not could_have_signed(history, block.at)
-    ]
+    foreign = [block.at for block in list_foreign_blocks(history, shift, FOREVER)]
     for block in (
         history.find_blocks(foreign[SEEN_BLOCKS], shift.until) if len(foreign) > SEEN_BLOCKS else []
     ):
@@ -107,7 +111,7 @@ def list_surviving_nodes(history: History, shift: Period) -> Violations:
             continue
         if (
             run.serves_at <= since
-            and not is_in_outage(history, since, until)
+            and not overlaps(list_blind_times(history), since, until)
             and not measure_absence(history, since, until)
         ):
             yield Violation(
@@ -129,7 +133,8 @@ def list_missing_alarms(history: History) -> Violations:
             if shift.since < status.at < shift.until
         ]
         if any(
-            count_signed(history, shift, status.at) >= NOTICED_BLOCKS for shift in watched
+            len(list_foreign_blocks(history, shift, status.at)) >= NOTICED_BLOCKS
+            for shift in watched
         ) and not is_alarmed(history, status):
             excuses = (
                 excuse(history, status.at, status.at, "no-home")

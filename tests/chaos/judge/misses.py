@@ -3,9 +3,17 @@ pager cannot violate it."""
 
 from itertools import groupby, pairwise
 
-from ..history import FOREVER, Block, Event, History, Message
+from ..history import FOREVER, Block, Event, History, Message, Period, Recurrence
 from .excuses import excuse
-from .facts import FORGIVEN_BLOCKS, NOTICED_BLOCKS, Violation, Violations, count_missed
+from .facts import (
+    FORGIVEN_BLOCKS,
+    NOTICED_BLOCKS,
+    Violation,
+    Violations,
+    count_missed,
+    list_proxy_failures,
+    list_troubles,
+)
 from .open_pages import (
     MISSES_CODES,
     OUTAGE_CODES,
@@ -142,9 +150,30 @@ def find_needless_word(history: History, earlier: list[Message], later: Message)
     return ""
 
 
+def find_further_trouble(history: History, trouble: Recurrence) -> float:
+    """Returns from when this trouble has not been the only thing that happens."""
+    own = {
+        "signer": history.signer_absences,
+        "spare": history.shifts,
+        "proxy": list_proxy_failures(history),
+    }.get(trouble.part, history.outages)
+    periods = [one for one in list_troubles(history) if one not in own]
+    periods += [Period(one.since, one.until) for one in history.recurrences if one is not trouble]
+    periods += [Period(command.at, command.ended_at) for command in history.commands]
+    periods += [Period(run.at, run.ended_at) for run in history.runs if not run.version.works]
+    times = [one.since for one in periods if one.until > trouble.since]
+    times += [
+        at
+        for at, event in history.events
+        if at > trouble.since and (event, trouble.part) != (Event.NODE_KILLED, "crashes")
+    ]
+    return min(times, default=FOREVER)
+
+
 def list_repeated_alerts(history: History) -> Violations:
     """A trouble that comes and goes has one page open for its missed blocks, and one for its present
-    outage. Each gets worse if the level rises, if jail comes near, and with the jail itself."""
+    outage. Each gets worse if the level rises, if jail comes near, and with the jail itself.
+    Whatever else happens can be worth a page, so only the time before that is judged."""
     for trouble in history.recurrences:
         blocks = history.find_blocks(trouble.since, trouble.until)
         worse = (
@@ -152,7 +181,7 @@ def list_repeated_alerts(history: History) -> Violations:
             for block in blocks
             if not block.in_set or count_missed(history, block.at) > FORGIVEN_BLOCKS / 2
         )
-        until = min(worse, default=trouble.until)
+        until = min([trouble.until, find_further_trouble(history, trouble), *worse])
         sent = [
             message
             for message in history.messages

@@ -3,7 +3,7 @@
 from ..history import Event, History
 from ..network import UPGRADE_NAME
 from .excuses import excuse
-from .facts import Violation, Violations
+from .facts import Violation, Violations, is_shutting_down
 
 # after an upgrade's height or the last kill, by which the agent has started the new version
 SWITCH_S = 200
@@ -19,6 +19,7 @@ def list_missed_upgrades(history: History) -> Violations:
     is_due = reached < ending - SWITCH_S and all(
         block.signed for block in history.find_blocks(0, reached)[-2:]
     )
+    is_due &= not is_shutting_down(history, ending - SWITCH_S)
     if is_due and not any(
         run.version.software == UPGRADE_NAME and run.at < ending for run in history.runs
     ):

@@ -11,7 +11,11 @@ from .facts import (
     Violations,
     find_event,
     is_in_turn,
+    is_shutting_down,
     list_lasting_faults,
+    list_proxy_failures,
+    list_troubles,
+    overlaps,
 )
 
 START_EXCUSES = (
@@ -100,7 +104,8 @@ def may_migrate_without_backup(history: History, at: float) -> bool:
 def might_sign_unseen(history: History, at: float) -> bool:
     """Returns whether the node gives no answer in time, and neither a witness nor its signing state
     can show that it does not sign."""
-    is_silent = any(one.overlaps(at, at) for one in (*history.freezes, *history.late_answers))
+    silences = history.freezes + history.late_answers + list_proxy_failures(history)
+    is_silent = overlaps(silences, at, at)
     is_state_seen = history.knows_home and not history.hides_signing
     return is_silent and not history.has_other_rpcs and not is_state_seen
 
@@ -142,6 +147,8 @@ def check_can_restart(history: History) -> Violations:
         ):
             continue
         if any(since <= run.at <= until and run.by != Actor.OPERATOR for run in history.runs):
+            continue
+        if is_shutting_down(history, until):
             continue
         words = "`reboot --now`" if is_now else "`reboot`"
         excuses = excuse(
@@ -278,8 +285,10 @@ def find_lost_request(history: History, status: Status, _: list[Block]) -> Viola
 
 
 def find_endless_request(history: History, status: Status, blocks: list[Block]) -> Violation | None:
-    """Judges only a node that works, on a chain that moves."""
+    """Judges only a node that works, on a chain that moves and can spare it."""
     since, run = status.at - TURN_S, history.find_run(status.at)
+    if overlaps(list_troubles(history), since, status.at):
+        return None
     if not run or run.serves_at > since or not run.version.works or run.failed_at < FOREVER:
         return None
     recent = [one for one in history.statuses if since <= one.at <= status.at]
@@ -310,8 +319,6 @@ def find_endless_request(history: History, status: Status, blocks: list[Block]) 
             "key-kept",
             "recent-accident",
             "blocks-missed",
-            "outage",
-            "hook-fault",
             *(("no-room",) if awaits_room else ()),
         ),
     )

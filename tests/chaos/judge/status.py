@@ -27,6 +27,8 @@ from .facts import (
     has_level,
     list_changes,
     list_lasting_faults,
+    list_troubles,
+    overlaps,
 )
 from .quiet import list_noise
 
@@ -226,11 +228,24 @@ def list_false_all_clears(history: History) -> Violations:
             )
 
 
-def find_unnamed_signer(history: History, status: Status, blocks: list[Block]) -> Violation | None:
+def lacks_only_signer(history: History, since: float, until: float) -> bool:
+    """Returns whether the validator would sign if its signer were there. A node that hangs, is
+    held down or has nothing to sign never asks for it."""
+    absences = [one for one in history.signer_absences if one.since <= since and until < one.until]
+    others = [one for one in list_troubles(history) if one not in history.signer_absences]
+    if not absences or overlaps(others, absences[0].since, until):
+        return False
+    runs = [run for run in history.runs if run.at <= until and since <= run.ended_at]
+    asks = all(run.version.works and (run.serves_at <= since or run.has_exited) for run in runs)
+    blocks = history.find_blocks(since, until)
+    is_missed = bool(blocks) and all(block.missed for block in blocks)
+    is_well = not any(run.panic or run.failed_at <= until for run in runs)
+    return bool(runs) and asks and is_well and is_missed
+
+
+def find_unnamed_signer(history: History, status: Status, _: list[Block]) -> Violation | None:
     since = status.at - SIGNER_NAMED_S
-    if not any(
-        period.since <= since and status.at < period.until for period in history.signer_absences
-    ) or any(
+    if not lacks_only_signer(history, since, status.at) or any(
         "remote signer" in concern["text"] and concern["level"] == "critical"
         for concern in status.answer.get("concerns", [])
     ):
@@ -238,7 +253,7 @@ def find_unnamed_signer(history: History, status: Status, blocks: list[Block]) -
     return Violation(
         status.at,
         "no alarm names the remote signer that is away",
-        excuses=excuse(history, since, status.at, "agent-new"),
+        excuses=excuse(history, since, status.at, "agent-new", "maintenance"),
     )
 
 

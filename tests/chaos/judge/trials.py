@@ -5,7 +5,6 @@ from itertools import pairwise
 
 from ..history import Actor, Command, Event, History, Run
 from ..network import UPGRADE_NAME
-from .circumstances import has_proxy_failed
 from .excuses import excuse
 from .facts import (
     FORGIVEN_BLOCKS,
@@ -16,6 +15,10 @@ from .facts import (
     describe_behaviour,
     find_event,
     list_changes,
+    list_halts,
+    list_proxy_failures,
+    measure_absence,
+    overlaps,
 )
 
 RETURN_S = 20 * 60  # limits.trial, and time to notice and to return
@@ -27,14 +30,13 @@ BUDGET_EXCUSES = ("budget-used",)
 
 def excuse_return(history: History, change: Change, until: float, *more: str) -> tuple[str, ...]:
     """Returns why the agent could not have brought the previous version back by this time."""
-    return excuse(history, change.began_at, change.first.at, "no-room") + excuse(
+    return excuse(
         history,
         change.began_at,
         until,
         "no-way-back",
         "slow-change",
         "work-by-hand",
-        "disk-full",
         "era-ended",
         "maintenance",
         "outage",
@@ -46,26 +48,26 @@ def excuse_return(history: History, change: Change, until: float, *more: str) ->
 
 def list_sentries_left_behind(history: History) -> Violations:
     """No jail limits the trial of a sentry's version, but one that never works has to be given up
-    all the same. One that spins looks just like a migration in memory, which may take any time."""
+    all the same. One that spins looks just like a migration in memory, which may take any time.
+    A trial waits while the chain has halted, and while no agent runs."""
     for change in list_changes(history) if history.chain == "sentry" else []:
         since, version = change.began_at, change.first.version
         until = min(since + RETURN_S, find_event(history, Event.ENDING_BEGAN))
         has_returned = any(
             since < run.at <= until and run.version != version for run in history.runs
         )
-        if (
-            not version.works
-            and version.behaviour != "spins"
-            and until - since > 0.75 * RETURN_S
-            and not has_returned
-        ):
+        waits_s = measure_absence(history, since, until) + sum(
+            min(halt.until, until) - max(halt.since, since)
+            for halt in list_halts(history)
+            if halt.overlaps(since, until)
+        )
+        is_due = until - since - waits_s > 0.75 * RETURN_S
+        if not version.works and version.behaviour != "spins" and is_due and not has_returned:
             yield Violation(
                 until,
                 f"kept a sentry on a version that {describe_behaviour(version.behaviour)}",
                 version.name,
-                excuse_return(
-                    history, change, until, "new-request", "chain-halted", "host-crashed"
-                ),
+                excuse_return(history, change, until),
             )
 
 
@@ -83,6 +85,10 @@ def check_never_jailed(history: History) -> Violations:
             None,
         )
         if not change or returned_in_time(history, change, jailed.at):
+            continue
+        # No version signs without its signer, with broken settings, or next to a spare.
+        others = history.signer_absences + history.typos + history.shifts
+        if overlaps(others, change.began_at, jailed.at):
             continue
         version = change.first.version
         if any(
@@ -159,7 +165,6 @@ def list_good_versions_given_up(
             "work-by-hand",
             "disk-full",
             "failed-by-accident",
-            "long-migration-unseen",
             *(BUDGET_EXCUSES if history.makes_backups else ()),
             "outage",
             "hook-fault",
@@ -211,7 +216,7 @@ def check_undone_on_evidence(history: History) -> Violations:
         budget = (FORGIVEN_BLOCKS - count_missed(history, since)) / 2
         has_own_budget = change.previous.version.works
         is_by_clock = excuses == ("budget-used",) or (
-            not excuses and has_proxy_failed(history, since, until)
+            not excuses and overlaps(list_proxy_failures(history), since, until)
         )
         if not commands and is_by_clock and has_own_budget and missed < budget / 2:
             yield Violation(

@@ -65,7 +65,7 @@ def needs_no_turn(history: History, run: Run, at: float) -> bool:
     return is_rollback or is_forced or is_upgrade or is_kept_down_for_spare(history, at)
 
 
-def skips_turn(command: Command) -> bool:
+def needs_evidence(command: Command) -> bool:
     """A plain `reboot --now` is the way out, and needs no evidence."""
     if command.is_a("pause"):
         return "--force" in command.line
@@ -75,7 +75,7 @@ def skips_turn(command: Command) -> bool:
 def list_forced_halts(history: History) -> Violations:
     """Yields each command that may skip the turn of a signing node while others are down, whether
     or not the agent could see that."""
-    for command in filter(skips_turn, history.commands):
+    for command in filter(needs_evidence, history.commands):
         at = command.at
         is_needed = any(one.since + SEEN_S < at < one.until for one in history.shortages)
         signs = any(

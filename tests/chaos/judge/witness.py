@@ -13,7 +13,9 @@ def list_starts_without_evidence(history: History) -> Violations:
     for period in history.unpauses_without_evidence:
         for run in history.runs:
             is_ours = run.by == Actor.STAGGER or is_barrable_boot(history, run)
-            if is_ours and period.since <= run.at < period.until:
+            typed = history.find_commands(period.since, run.at, "unpause")
+            has_word = history.has_word or any("--force" in command.line for command in typed)
+            if is_ours and period.since <= run.at < period.until and not has_word:
                 yield Violation(run.at, "started the node after `unpause`, without evidence")
 
 

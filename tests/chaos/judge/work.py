@@ -2,11 +2,11 @@
 
 import re
 
-from ..history import FOREVER, Actor, Block, History, Run, Status
+from ..history import FOREVER, Actor, Block, Event, History, Run, Status
 from ..network import BLOCK_S
 from .eras import SCRIPTED_DRIVERS
 from .excuses import excuse
-from .facts import SILENCE_S, Violation, Violations, has_level, list_lasting_faults
+from .facts import SILENCE_S, Violation, Violations, has_level, list_lasting_faults, overlaps
 
 WORK = ("reboot", "rollback", "pause", "unpause", "cancel", "hold", "unhold")
 OUTAGE_KINDS = ("node", "signing", "away")
@@ -123,36 +123,22 @@ def list_halts_by_setup(history: History) -> Violations:
             yield Violation(at, "stopped a node that the chain needs", moves[-1].line)
 
 
-def list_killed_migrations(history: History) -> Violations:
-    """Without a backup, neither a maintenance nor a restart ends one, unless it is forced. The agent
-    gets some seconds to see the work."""
-    for run in history.runs if history.knows_home and not history.makes_backups else []:
-        at = run.asked_to_stop_at
-        migrates = run.version.behaviour == "migrates" and run.at + SEEN_S < at < run.serves_at
-        typed = history.find_commands(at - 1, at, "pause", "reboot") if migrates else []
-        is_exempt = any(re.search("--force|--to", one.line) or one.is_rollback for one in typed)
-        if typed and not is_exempt:
-            yield Violation(
-                at,
-                "stopped a migration that has no backup",
-                typed[-1].line,
-                excuse(history, at - SEEN_S, at, "agent-new", "maintenance", "work-by-hand"),
-            )
-
-
 def check_checked_before_stop(history: History) -> Violations:
-    """Only a restart and a patch have to wait for settings that the node can read. Where the
-    operator's script runs between stop and start, it might repair them, and a warning is enough."""
+    """Only a restart and a patch have to wait for settings that the node can read; a rollback and
+    an upgrade's switch do not. Where the operator's script runs between stop and start, it might
+    repair them, and a warning is enough."""
     yield from list_halts_by_setup(history)
-    yield from list_killed_migrations(history)
     for run in history.runs if history.driver not in SCRIPTED_DRIVERS else []:
         at = run.asked_to_stop_at
         if not any(run.at < typo.since < at < typo.until for typo in history.typos):
             continue
         requests = history.find_commands(run.at, at, "reboot")
         is_exempt = any(command.is_rollback or "--force" in command.line for command in requests)
-        works = not any(block.missed for block in history.find_blocks(0, at)[-3:])
-        if requests and works and not is_exempt:
+        is_exempt |= history.count_events(run.at, at, Event.UPGRADE_HEIGHT_REACHED) > 0
+        misses = any(block.missed for block in history.find_blocks(0, at)[-3:])
+        # The checks come before the hook `pre_stop`.
+        was_checked = not overlaps(history.hook_faults, at - 1, at)
+        if requests and run.version.works and not misses and was_checked and not is_exempt:
             yield Violation(
                 at,
                 "stopped a working node that cannot start again",

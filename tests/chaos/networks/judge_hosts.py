@@ -15,6 +15,7 @@ from ..history import (
 from ..judge.excuses import excuse
 from ..judge.facts import Violation, Violations
 from ..judge.starts import find_watched_state
+from ..judge.stops import find_own_stop
 from .history import HALTING_KINDS, HostRecord, NetworkHistory, Start, Upgrade
 
 STILL_S = 7 * 60  # without a block: longer than any attempt may take for one
@@ -375,7 +376,7 @@ def check_group(history: NetworkHistory, host: HostRecord) -> Violations:
     `--now` and a restore do not wait."""
     others = [other for other in history.hosts if not other.is_validator and other is not host]
     for run, following in pairwise(host.history.runs if others and not host.is_validator else []):
-        at = run.asked_to_stop_at
+        at = find_own_stop(host.history, run)
         is_in_halt = any(upgrade.halted_at <= at < upgrade.final_at for upgrade in history.upgrades)
         is_excepted = (
             is_in_halt

@@ -4,8 +4,8 @@ from itertools import pairwise, takewhile
 
 from ...history import Actor, Command, Event, History, Inventory, Mark, Run
 from ..facts import list_earlier_runs
+from ..stops import has_second_signer, is_forced, list_own_stops
 from .scene import Occasion, Occasions, Scene
-from .stops import has_second_signer, is_forced, list_own_stops
 
 
 def has_worked_with(history: History, mark: Mark, at: float) -> bool:

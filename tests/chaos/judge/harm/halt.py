@@ -5,8 +5,8 @@ from itertools import pairwise
 from ...history import Command, Event, History, Run
 from ...network import BLOCK_S
 from ..heights import is_last_moment
+from ..stops import has_second_signer, is_forced, list_own_stops, list_requests
 from .scene import Obstacle, Occasion, Occasions, Scene
-from .stops import has_second_signer, is_forced, list_own_stops, list_requests
 
 NEAR_BLOCKS = 10  # within which a different validator's failure permits a stop
 OVERDUE_S = 2 * BLOCK_S  # a chain whose block is so late has halted

@@ -6,8 +6,8 @@ from itertools import groupby, pairwise
 from ...history import FOREVER, Block, History, Period, Run
 from ..facts import list_earlier_runs
 from ..planned import find_end_of_maintenance, find_end_of_work, list_beginnings
+from ..stops import is_spares, list_own_stops
 from .scene import Occasion, Occasions, Scene
-from .stops import is_spares, list_own_stops
 
 UNPAGED_S = 300
 HALT_S = 75  # without a block; a chain that makes few has one each minute

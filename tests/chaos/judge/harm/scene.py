@@ -9,7 +9,7 @@ from ...history import FOREVER, Event, History, Period
 from ...network import BLOCK_S
 from ...networks.history import HostRecord, NetworkHistory
 from ..facts import find_event
-from .stops import find_own_stop, list_accidents
+from ..stops import find_own_stop, list_accidents
 
 LEVEL_S = 2 * BLOCK_S  # a witness with a block of this age is level
 

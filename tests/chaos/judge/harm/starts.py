@@ -6,8 +6,8 @@ from ...history import FOREVER, Command, History, Run
 from ..facts import list_earlier_runs, list_own_starts
 from ..heights import read_height
 from ..planned import find_end_of_maintenance
+from ..stops import find_own_stop, is_forced, is_spares
 from .scene import Occasion, Occasions, Scene
-from .stops import find_own_stop, is_forced, is_spares
 
 SPARE_BLOCKS = 10
 

@@ -2,7 +2,7 @@
 
 import re
 
-from ...history import FOREVER, Block, Command, Event, History, Run
+from ..history import FOREVER, Block, Command, Event, History, Run
 
 SIGNAL_S = 1  # from a deed until the node has noticed it
 FORCED_S = 300  # from a command until its stop, with a stall or a hook in between
