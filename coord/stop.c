@@ -32,7 +32,7 @@ enum cell : char {
  *                                | | | | | | | | | | | | | | | loses data */
 /* clang-format off */
 static const char table[STOP_CAUSE_COUNT][2 * STOP_OBSTACLE_COUNT] = {
-    [STOP_FOR_TURN] =            "R R . R F F F w . R w w u F F F",
+    [STOP_FOR_TURN] =            "R R F R F F F w . R w w u F F F",
     [STOP_FOR_RESTART_NOW] =     "R . F R R . . . . R . . . F F F",
     [STOP_FOR_PATCH_NOW] =       "R . F R F F . R . R R . . F F F",
     [STOP_FOR_MAINTENANCE] =     ". . w R R R R w R . w w w . . .",

@@ -145,22 +145,24 @@ static json_t *find_migration(const struct agent *agent, const struct agent_requ
                                                              : "`stagger reboot --now`");
 }
 
-static json_t *find_lack_of_backup(const struct agent *agent, const struct agent_request *request)
-{
-    (void)request;
-    if (!guard_migrates_without_backup(agent))
-        return nullptr;
-    return json_refusal(COMMAND_REFUSED, "migrating",
-                        "the new version might be migrating the data, and no backup could bring "
-                        "them back: wait, or interrupt it with --force");
-}
-
 /* Returns whether the request brings the version that the upgrade waits for, which makes its stop
  * the upgrade's own. */
 static bool serves_upgrade(const struct agent *agent, const struct agent_request *request)
 {
     return request->question == ASK_REBOOT && *request->target &&
            target_is_for_upgrade(agent, request->target, false);
+}
+
+static json_t *find_lack_of_backup(const struct agent *agent, const struct agent_request *request)
+{
+    if (!guard_migrates_without_backup(agent))
+        return nullptr;
+    /* The operator's switch at a halt is held only by a migration that is seen. */
+    if (!request->now && serves_upgrade(agent, request) && !guard_is_node_migrating(agent))
+        return nullptr;
+    return json_refusal(COMMAND_REFUSED, "migrating",
+                        "the new version might be migrating the data, and no backup could bring "
+                        "them back: wait, or interrupt it with --force");
 }
 
 /* Returns the refusal for any upgrade that has the node, whether it has failed here or not. */

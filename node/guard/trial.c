@@ -392,7 +392,10 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
         account = (struct verdict_account){.budget = VERDICT_NO_BUDGET, .share_before = 0};
     if (trial->is_proven)
         return VERDICT_PASSED;
-    return verdict_judge(&account, &trial->evidence, sight);
+    /* A patch whose work cannot be watched might be converting the only copy of the data. */
+    struct verdict_sight assumed = *sight;
+    assumed.works |= guard_has_previous_version(agent) && guard_migrates_without_backup(agent);
+    return verdict_judge(&account, &trial->evidence, &assumed);
 }
 
 /* Returns a sentence if the new version is of no use however well it follows the chain, or NULL. */

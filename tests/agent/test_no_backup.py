@@ -1,6 +1,8 @@
 """Tests a patch on a host without backups: the budget pages and undoes nothing, and a migration
 holds the stops that could ruin the data. They need the virtual clock."""
 
+import shutil
+
 import pytest
 
 from tests.agent.test_before_stop import expect, read_version, start_agent
@@ -96,14 +98,26 @@ def test_only_force_interrupts_a_migration(world):
     agent.until(lambda status: status["state"] == "OFFLINE", "it is stopped")
 
 
+@pytest.mark.parametrize(("backups", "code"), [("0", "migrating"), (None, None)])
+def test_a_further_patch_needs_force_only_without_a_backup(world, backups, code):
+    agent, _ = begin_migration(world, process__backups=backups)
+    world.program_of(0, "v3").parent.mkdir(parents=True)
+    shutil.copy(world.program_of(0, "v2"), world.program_of(0, "v3"))
+    assert agent.talk("reboot", to="v3", dry_run=True).get("code") == code
+    expect(agent, 0, "", "reboot --to v3 --force")
+
+
 def test_a_version_that_cannot_be_watched_counts_as_migrating(world):
-    steps = {f"command.{step}": "true" for step in ("start", "reinit", "restore")}
+    steps = {f"command.{step}": "true" for step in ("start", "reinit")}
     steps["command.stop"] = f"{STAGGER} devnet node stop 0 --dir {world.net.dir}"
-    agent = world.ready(0, {"runtime.driver": "command", "process.backups": "0", **steps})
+    steps["command.restore"] = f"touch {world.net.home}/restored"
+    settings = {"runtime.driver": "command", "process.backups": "0", "limits.trial": "10s"}
+    agent = world.ready(0, settings | steps)
     world.net.next_blocks(10, 1)
     assert agent.talk("reboot", now=True, dry_run=True)["ok"]
     expect(agent, 0, "", "reboot --now --to v2")
-    world.net.next_blocks(10, 1)
+    world.net.next_blocks(30, 1)
+    assert not (world.net.home / "restored").exists()
     assert agent.talk("reboot", now=True)["code"] == "migrating"
     expect(agent, 0, "", "reboot --now --force")
 

@@ -67,7 +67,7 @@ def list_sentries_left_behind(history: History) -> Violations:
                 until,
                 f"kept a sentry on a version that {describe_behaviour(version.behaviour)}",
                 version.name,
-                excuse_return(history, change, until),
+                excuse_return(history, change, until, *("no-home",) * (version.behaviour in SLOW)),
             )
 
 
