@@ -46,6 +46,7 @@ add_library(stagger_coord STATIC
     source.c
     spread.c
     start.c
+    snapshot.c
     stop.c
     takeover.c
     turn.c

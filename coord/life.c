@@ -18,6 +18,8 @@
 
 bool life_has_other_version(const struct life *life, const struct life_sight *sight)
 {
+    if (life->subject == LIFE_OF_DATA)
+        return true;
     if (life->has_switched)
         return false;
     if (sight->leads_back)
@@ -84,12 +86,12 @@ static bool is_third_version(const struct life *life, const struct life_sight *s
 
 /* Returns whether the version that runs becomes the previous one, although its trial has not ended.
  * A rollback beyond it would not help if it was only restarted, has fixed a stuck node, or works
- * and is what the chain's plan asks for. */
+ * and is what the chain's plan asks for. Nor would it on a snapshot's data. */
 static bool is_superseded(const struct life *life, const struct life_sight *sight)
 {
     return is_third_version(life, sight) &&
            (!life_has_other_version(life, sight) || sight->has_fixed_node ||
-            (sight->is_planned && sight->works));
+            life->subject == LIFE_OF_DATA || (sight->is_planned && sight->works));
 }
 
 /* Returns whether the turn replaces a version on trial that does not sign, and only the operator's
@@ -118,6 +120,10 @@ static enum life_event judge_stop(const struct life *life, const struct life_sig
 {
     if (!sight->is_reboot)
         return LIFE_STOP_FOR_WORK;
+    bool is_loading = life->stage == LIFE_REQUESTED ||
+                      (life->stage == LIFE_ON_TRIAL && life->subject == LIFE_OF_DATA);
+    if (sight->loads_snapshot && !is_loading && !life_owes_install(life))
+        return LIFE_STOP_FOR_SNAPSHOT;
     if (is_superseded(life, sight) ||
         (life->stage == LIFE_FINAL && !life_owes_install(life) && *sight->target))
         return LIFE_STOP_FOR_SUCCESSOR;
@@ -157,9 +163,13 @@ static bool was_replaced_by_hand(const struct life *life, const struct life_sigh
  * cannot rule that out once the upgrade was due and the version has run, so it begins no
  * rollback of its own then. A version that has never started has crossed nothing, and is undone
  * if the agent can name the previous one. A rollback that has begun is finished, since half of
- * one leaves a mixture. One that the operator has asked for has passed life_judge_undo(). */
+ * one leaves a mixture. One that the operator has asked for has passed life_judge_undo().
+ *
+ * A snapshot leaves the version as it is, so the data that it has replaced can always return. */
 static enum life_event judge_rollback(const struct life *life, const struct life_sight *sight)
 {
+    if (life->subject == LIFE_OF_DATA)
+        return LIFE_GIVE_UP;
     bool is_automatic =
         life->stage == LIFE_ON_TRIAL && sight->has_turn_failed && !life->wants_return;
     bool might_cross = is_automatic && (life->has_started || !*sight->previous) &&
@@ -244,6 +254,8 @@ enum life_event life_judge_rest(const struct life *life, const struct life_sight
         return LIFE_PASSES;
     if (life->stage != LIFE_RETURNING)
         return LIFE_NO_EVENT;
+    if (sight->is_in_maintenance && life->subject == LIFE_OF_DATA)
+        return LIFE_NO_EVENT; /* no name shows that they are back */
     if (sight->is_in_maintenance)
         return *sight->previous && !sight->leads_back ? LIFE_RESTORED_BY_HAND : LIFE_NO_EVENT;
     return sight->runs ? LIFE_ROLLBACK_IS_DROPPED : LIFE_NO_EVENT;
@@ -276,14 +288,15 @@ static enum life_undo judge_way_back(const struct life *life, const struct life_
 enum life_undo life_judge_undo(const struct life *life, const struct life_sight *sight,
                                const struct life_wish *wish)
 {
-    if (wish->is_at_upgrade || (life->stage == LIFE_ON_TRIAL &&
+    bool is_of_data = life->subject == LIFE_OF_DATA;
+    if (wish->is_at_upgrade || (life->stage == LIFE_ON_TRIAL && !is_of_data &&
                                 life_has_other_version(life, sight) && sight->has_reached_upgrade))
         return UNDO_NOT_ACROSS_UPGRADE;
     if (life->stage == LIFE_RETURNING || (life->wants_return && wish->is_in_turn))
         return UNDO_IS_UNDER_WAY;
     if (is_way_back_on_trial(life))
         return UNDO_NOT_TWICE;
-    if (life_is_patch_on_trial(life, sight))
+    if (life_is_patch_on_trial(life, sight) || is_of_data)
         return UNDO_TRIAL;
     return wish->is_other_queued ? UNDO_NOT_BEFORE_REQUEST : judge_way_back(life, sight, wish);
 }
@@ -402,6 +415,8 @@ bool life_note_request(struct life *life, bool takes_way_back, bool has_target, 
 static void name_version(struct life *life, const struct life_sight *sight)
 {
     assert(life->stage != LIFE_FINAL);
+    if (*sight->target || sight->loads_snapshot)
+        life->subject = *sight->target ? LIFE_OF_VERSION : LIFE_OF_DATA;
     if (*sight->target || life->stage != LIFE_ON_TRIAL)
         snprintf(life->version, sizeof life->version, "%s", sight->target);
     if (!life_keeps_previous(life))
@@ -503,6 +518,10 @@ const struct life_row life_table[] = {
      "the version that runs is the best one to return to, so a new change begins from it"},
     {ON_TRIAL, LIFE_STOP_FOR_REPLACEMENT, STAYS, STEP_STOP, NULL,
      "an unproven version is nothing to return to, so its predecessor is kept"},
+    {PROVEN | FINAL | ON_TRIAL, LIFE_STOP_FOR_SNAPSHOT, LIFE_REQUESTED, STEP_STOP, NULL,
+     "the version stays, so a change of the data begins from it with a budget of its own"},
+    {RETURNING, LIFE_STOP_FOR_SNAPSHOT, LIFE_REQUESTED, STEP_STOP, end_way_back,
+     "all is back, and the node still does not start"},
     {PROVEN | REQUESTED | ON_TRIAL, LIFE_INSTALL, LIFE_ON_TRIAL, STEP_REINIT, name_version,
      "the trial begins before the installation, since half of one has to be undone too"},
     {FINAL, LIFE_INSTALL, STAYS, STEP_REINIT, NULL,
@@ -592,7 +611,8 @@ bool life_begins_change(const struct life *life, enum life_event event)
 {
     bool asks_for_change =
         event == LIFE_STOP_FOR_CHANGE || event == LIFE_INSTALL || life_takes_way_back(event);
-    return event == LIFE_STOP_FOR_SUCCESSOR || (life->stage == LIFE_PROVEN && asks_for_change);
+    return event == LIFE_STOP_FOR_SUCCESSOR || event == LIFE_STOP_FOR_SNAPSHOT ||
+           (life->stage == LIFE_PROVEN && asks_for_change);
 }
 
 /* Returns whether the agent itself changes the version, or has found an upgrade's. A plain restart
@@ -627,4 +647,6 @@ void life_take_event(struct life *life, const struct life_sight *sight, enum lif
     if (ends_change && !is_postponed)
         life->wants_return = false;
     life->stage = row.next;
+    if (!life_keeps_previous(life))
+        life->subject = LIFE_OF_VERSION;
 }

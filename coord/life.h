@@ -41,6 +41,9 @@ enum life_stage {
     LIFE_STAGE_COUNT,
 };
 
+/* What is on trial, or is given up. A snapshot is a patch of the data (snapshot.h). */
+enum life_subject { LIFE_OF_VERSION, LIFE_OF_DATA };
+
 /* What the latest patch has replaced, for a `stagger rollback` after its trial. */
 struct way_back {
     enum way_back_stage {
@@ -71,6 +74,7 @@ struct life_seen {
  * never changed. */
 struct life {
     enum life_stage stage;
+    enum life_subject subject;
     char version[REQUEST_VERSION_MAX]; /* "": a restart, or the upgrade's own version */
     bool has_started;                  /* the node has been started since the change began */
     bool wants_return; /* the operator has asked for the previous version, with its data */
@@ -110,6 +114,7 @@ struct life_sight {
     bool is_previous_installed, is_version_installed;
     /* The turn. */
     bool is_reboot, has_turn_failed, is_turn_offline, is_in_maintenance;
+    bool loads_snapshot;
     /* The record's version. */
     bool is_planned;     /* the chain's plan has asked for it */
     bool works;          /* the validator signs with it, or the sentry is in sync */
@@ -132,6 +137,7 @@ enum life_event {
     LIFE_STOP_FOR_SUCCESSOR, /* the version on trial becomes the previous one */
     /* a further version takes its place, and its predecessor stays the previous one */
     LIFE_STOP_FOR_REPLACEMENT,
+    LIFE_STOP_FOR_SNAPSHOT,
     LIFE_INSTALL,
     LIFE_INSTALL_ON_OLDER_DATA,
     LIFE_TAKE_WAY_BACK, /* with its data */
@@ -271,7 +277,7 @@ static inline bool life_takes_way_back(enum life_event event)
 /* Returns whether the event begins a change, which gets a budget of its own. */
 bool life_begins_change(const struct life *life, enum life_event event);
 
-/* Returns whether the change installs a different version, and is not only a restart. Where the
+/* Returns whether the change installs a different version or data, and is not only a restart. Where the
  * agent cannot see what is installed, a named version counts as different. With a restore command
  * any change does, except after a switch at a height. */
 bool life_has_other_version(const struct life *life, const struct life_sight *sight);

@@ -82,7 +82,9 @@ uint64_t requests_accept(struct requests *requests, const struct request *wanted
     if (wanted->needs_turn && wanted->kind != REQUEST_RESTART)
         replace_other_versions(requests, REQUEST_WAITING, wanted->version);
     for (uint32_t i = 0; i < requests->count; i++) {
-        const struct request *known = &requests->list[i];
+        struct request *known = &requests->list[i];
+        if (wanted->kind == REQUEST_RETURN && known->kind == REQUEST_LOAD && waits_for_turn(known))
+            set_stage(requests, known, REQUEST_REPLACED); /* neither might name a version */
         if (known->stage == REQUEST_WAITING && known->owner == wanted->owner &&
             known->kind == wanted->kind && known->needs_turn == wanted->needs_turn &&
             known->is_forced == wanted->is_forced && known->plan == wanted->plan &&
@@ -316,6 +318,14 @@ const char *requests_get_waiting_patch(const struct requests *requests)
         if (waits_for_turn(&requests->list[i]) && requests->list[i].kind != REQUEST_RESTART)
             return requests->list[i].version;
     return "";
+}
+
+bool requests_has_waiting_load(const struct requests *requests)
+{
+    for (uint32_t i = 0; i < requests->count; i++)
+        if (waits_for_turn(&requests->list[i]) && requests->list[i].kind == REQUEST_LOAD)
+            return true;
+    return false;
 }
 
 bool requests_is_forced(const struct requests *requests, const char *version)

@@ -36,6 +36,7 @@ enum request_kind {
     REQUEST_RESTART,
     REQUEST_INSTALL,
     REQUEST_RETURN, /* to the previous version, which has no name with some drivers */
+    REQUEST_LOAD,   /* of a snapshot (snapshot.h); it names no version */
     REQUEST_KIND_COUNT,
 };
 
@@ -136,6 +137,8 @@ const struct request *requests_find_latest(const struct requests *requests, cons
 
 /* Returns the version that waits for a turn to be installed, or "". */
 const char *requests_get_waiting_patch(const struct requests *requests);
+
+bool requests_has_waiting_load(const struct requests *requests);
 
 /* Returns whether the latest request for this version is forced. */
 bool requests_is_forced(const struct requests *requests, const char *version);

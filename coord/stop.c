@@ -19,31 +19,36 @@ enum cell : char {
  *                                | | migrates without a backup
  *                                | | | in a halt
  *                                | | | | in a failed halt
- *                                | | | | | always needed
- *                                | | | | | | gets no turn
- *                                | | | | | | | its group needs it
- *                                | | | | | | | | unnoticed
- *                                | | | | | | | | | in maintenance
- *                                | | | | | | | | | | needed now
- *                                | | | | | | | | | | | not its turn
- *                                | | | | | | | | | | | | height near
- *                                | | | | | | | | | | | | | no start command
- *                                | | | | | | | | | | | | | | cannot start
- *                                | | | | | | | | | | | | | | | loses data */
+ *                                | | | | | the chain has halted
+ *                                | | | | | | a different change
+ *                                | | | | | | | the chain is unseen
+ *                                | | | | | | | | always needed
+ *                                | | | | | | | | | gets no turn
+ *                                | | | | | | | | | | its group needs it
+ *                                | | | | | | | | | | | unnoticed
+ *                                | | | | | | | | | | | | in maintenance
+ *                                | | | | | | | | | | | | | needed now
+ *                                | | | | | | | | | | | | | | not its turn
+ *                                | | | | | | | | | | | | | | | height near
+ *                                | | | | | | | | | | | | | | | | no start command
+ *                                | | | | | | | | | | | | | | | | | cannot start
+ *                                | | | | | | | | | | | | | | | | | | loses data */
 /* clang-format off */
 static const char table[STOP_CAUSE_COUNT][2 * STOP_OBSTACLE_COUNT] = {
-    [STOP_FOR_TURN] =            "R R F R F F F w . R w w u F F F",
-    [STOP_FOR_RESTART_NOW] =     "R . F R R . . . . R . . . F F F",
-    [STOP_FOR_PATCH_NOW] =       "R . F R F F . R . R R . . F F F",
-    [STOP_FOR_MAINTENANCE] =     ". . w R R R R w R . w w w . . .",
-    [STOP_FOR_MAINTENANCE_NOW] = ". . . R . . . R R . R . . . . .",
-    [STOP_FOR_ROLLBACK] =        "R . . R F F F w . R w w u F . .",
-    [STOP_FOR_ROLLBACK_NOW] =    "R . . R F F . R . R R . . F . .",
-    [STOP_FOR_SETUP] =           ". . . . . F . . . . F . . . . .",
-    [STOP_FOR_ARMING] =          "R R . R R u . u . R u . . R R R",
-    [STOP_FOR_SWITCH] =          ". . . . . . . . . w . . . R . R",
-    [STOP_FOR_REPAIR] =          ". . . . . . . . . . . w . . . .",
-    [STOP_FOR_KEY] =             ". . . . . . . . . . . . . . . .",
+    [STOP_FOR_TURN] =            "R R F R F . . . F F w . R w w u F F F",
+    [STOP_FOR_RESTART_NOW] =     "R . F R R . . . . . . . R . . . F F F",
+    [STOP_FOR_PATCH_NOW] =       "R . F R F . . . F . R . R R . . F F F",
+    [STOP_FOR_SNAPSHOT] =        "R . F R R R R F R F w . R w w u F F R",
+    [STOP_FOR_SNAPSHOT_NOW] =    "R . F R R R R F R . R . R w . . F F R",
+    [STOP_FOR_MAINTENANCE] =     ". . w R R . . . R R w R . w w w . . .",
+    [STOP_FOR_MAINTENANCE_NOW] = ". . . R . . . . . . R R . R . . . . .",
+    [STOP_FOR_ROLLBACK] =        "R . . R F . . . F F w . R w w u F . .",
+    [STOP_FOR_ROLLBACK_NOW] =    "R . . R F . . . F . R . R R . . F . .",
+    [STOP_FOR_SETUP] =           ". . . . . . . . F . . . . F . . . . .",
+    [STOP_FOR_ARMING] =          "R R . R R . . . u . u . R u . . R R R",
+    [STOP_FOR_SWITCH] =          ". . . . . . . . . . . . w . . . R . R",
+    [STOP_FOR_REPAIR] =          ". . . . . . . . . . . . . . w . . . .",
+    [STOP_FOR_KEY] =             ". . . . . . . . . . . . . . . . . . .",
 };
 /* clang-format on */
 

@@ -25,9 +25,11 @@
 #include <stdint.h>
 
 enum stop_cause {
-    STOP_FOR_TURN,            /* a restart or a patch, typed or of the agent's own */
-    STOP_FOR_RESTART_NOW,     /* a plain `reboot --now` */
-    STOP_FOR_PATCH_NOW,       /* `reboot --now --to` */
+    STOP_FOR_TURN,        /* a restart or a patch, typed or of the agent's own */
+    STOP_FOR_RESTART_NOW, /* a plain `reboot --now` */
+    STOP_FOR_PATCH_NOW,   /* `reboot --now --to` */
+    STOP_FOR_SNAPSHOT,    /* `reboot --snapshot` */
+    STOP_FOR_SNAPSHOT_NOW,
     STOP_FOR_MAINTENANCE,     /* `pause` */
     STOP_FOR_MAINTENANCE_NOW, /* `pause --force` */
     STOP_FOR_ROLLBACK,
@@ -47,6 +49,9 @@ enum stop_obstacle {
     STOP_NO_BACKUP,      /* it migrates, and no backup could bring the data back */
     STOP_IN_HALT,        /* the chain has halted for an upgrade, which has the node */
     STOP_IN_FAILED_HALT, /* the same, and that upgrade has failed on this host */
+    STOP_CHAIN_HALTED,   /* for whatever reason, and no upgrade has ended that for good */
+    STOP_OTHER_CHANGE,   /* it is on trial, or waits for its turn and cannot be replaced */
+    STOP_CHAIN_UNSEEN,   /* the node does not work, and nothing shows that the chain continues */
     STOP_ALWAYS_NEEDED,  /* no wait lets the chain spare the node */
     STOP_GETS_NO_TURN,   /* no wait brings a turn for this work */
     STOP_GROUP_NEEDS,

@@ -50,6 +50,7 @@ add_library(stagger_node STATIC
     agent/send.c
     agent/settings_check.c
     agent/signing.c
+    agent/snapshot.c
     agent/start.c
     agent/status.c
     agent/status_explain.c
@@ -79,6 +80,7 @@ add_library(stagger_node STATIC
     backup/restore_earlier.c
     backup/restore_folder.c
     backup/restore_places.c
+    backup/snapshot_store.c
     backup/space_check.c
     backup/swap.c
     backup/swap_step.c
@@ -237,6 +239,7 @@ add_library(stagger_node STATIC
     command/setup_unit.c
     command/setup_witness.c
     command/setup_write.c
+    command/snapshot.c
     command/status.c
     command/status_check.c
     command/status_page.c
@@ -394,6 +397,7 @@ add_library(stagger_node STATIC
     guard/signing.c
     guard/signing_copy.c
     guard/signing_errors.c
+    guard/snapshot.c
     guard/start.c
     guard/stopped.c
     guard/trial.c
@@ -520,6 +524,10 @@ add_library(stagger_node STATIC
     setup/tighten.c
     setup/unit.c
     setup/unit_links.c
+    snapshot/extract.c
+    snapshot/relay.c
+    snapshot/shape.c
+    snapshot/snapshot.c
     state/damage.c
     state/loaded.c
     state/log.c

@@ -12,6 +12,7 @@
 #include "node/agent/host.h"
 #include "node/agent/backups.h"
 #include "node/agent/internal.h"
+#include "node/agent/snapshot.h"
 #include "node/alarm/excuses.h"
 #include "node/state/damage.h"
 #include "node/state/permit.h"
@@ -140,11 +141,12 @@ static void restart_for_signing(struct agent *agent)
         (void)order_reboot(agent, REQUEST_OF_SIGNING_STATE, 0, "", &ignored);
 }
 
-/* Returns whether no turn can begin now, because of the node's group, or because the turn could not start the node again. A maintenance
+/* Returns whether no turn can begin now, because of the node's group or a snapshot's obstacle, or because the turn could not start the node again. A maintenance
  * needs `unpause` anyway. */
 static bool withholds_turn(struct agent *agent)
 {
-    return group_withholds_turn(agent) ||
+    const bool holds_snapshot = snapshot_holds_turn(agent);
+    return group_withholds_turn(agent) || holds_snapshot ||
            ((guard_bars_restart(agent) || agent->node.findings.holds_turn) &&
             agent->core.memory.errand != ERRAND_MAINTENANCE);
 }
@@ -198,6 +200,7 @@ static void judge_facts(struct agent *agent)
     alerts_poll_if_due(agent->alerts, &agent->open_alerts->origin, agent->turn.hasty);
     agent_host_beat(agent);
     agent_poll_backups(agent);
+    snapshot_poll(agent);
     if (agent->journal && journal_is_long(agent->journal) && agent->follow.ready &&
         !journal_rotate(agent->journal, agent_view(agent),
                         agent->turn.started ? &agent->core : NULL, agent_now(), &fault))

@@ -9,6 +9,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/recorder.h"
+#include "node/base/disk.h"
 #include "node/base/json_value.h"
 #include "node/state/need.h"
 #include "node/upgrade/agreed.h"
@@ -338,7 +339,11 @@ void agent_control_stop(struct agent *agent)
         json_decref(remove_held_request(agent->desk, 0).object);
     backup_run_stop(&agent->desk->measuring);
     backup_run_stop(&agent->node.held_room.run);
+    const bool is_removing = agent->node.snapshot.removal != NULL;
+    backup_run_stop(&agent->node.snapshot.removal);
     backup_run_await_stopped();
+    if (is_removing)
+        disk_close(&agent->node.snapshot.lock);
     wake_destroy(&agent->desk->naming);
     wake_destroy(&agent->desk->urgent.wake);
     control_destroy(&agent->desk->control);

@@ -55,6 +55,8 @@ enum agent_goal {
 enum signing_choice { CHOICE_NONE, CHOICE_RESTORE, CHOICE_RESET };
 
 #define EXPECTED_UNSAID (-1)
+/* The code of a refusal that the command can turn into a question. */
+#define SNAPSHOT_CHAIN_UNSEEN_CODE "chain-unseen"
 
 /* Who has sent a request. All zero: the agent has made it itself. */
 struct agent_caller {
@@ -77,6 +79,7 @@ struct agent_request {
     int64_t expected_ms; /* EXPECTED_UNSAID: the settings' */
     char reason[200];
     char target[RUNTIME_TARGET_MAX];
+    char snapshot[200];   /* from where its command has it, without secrets; "": it loads none */
     enum agent_goal goal; /* of who waits */
     unsigned upgrade;     /* in agent_upgrade_words, 0: none */
     enum signing_choice choice;
@@ -99,12 +102,13 @@ MUST_CHECK bool agent_request_from_words(const struct shell_line *command,
                                          struct agent_request *request);
 const char *agent_request_name(const struct agent_request *request); /* "reboot" */
 enum coord_command agent_request_command(const struct agent_request *request);
-/* Returns whether it is a `reboot` that asks for no version and no older data. */
+/* Returns whether it is a `reboot` that asks for no version and no other data. */
 static inline bool agent_request_only_restarts(const struct agent_request *request)
 {
-    return request->question == ASK_REBOOT && !*request->target && !request->restore;
+    return request->question == ASK_REBOOT && !*request->target && !request->restore &&
+           !*request->snapshot;
 }
-/* Returns whether it is `pause --force`, or a patch or a rollback with --now. */
+/* Returns whether it is `pause --force`, or a patch, a snapshot or a rollback with --now. */
 bool agent_request_skips_turn(const struct agent_request *request);
 /* Returns whether it is one of those, or a plain `reboot --now`. */
 bool agent_request_has_no_turn(const struct agent_request *request);

@@ -12,6 +12,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/internal.h"
 #include "node/agent/restart.h"
+#include "node/agent/snapshot.h"
 #include "node/agent/stop_gate.h"
 #include "node/agent/warnings.h"
 #include "node/backup/backup_run.h"
@@ -46,6 +47,7 @@ static void aim_preview(struct dry_run *run)
     sight->target = request->target;
     if (request->takes_way_back && request->restore)
         sight->previous = run->agent->owner.life.way_back.previous;
+    sight->loads_snapshot = *request->snapshot != '\0';
     sight->is_reboot = request->question != ASK_PAUSE;
     if (request->question == ASK_REBOOT)
         (void)life_note_request(&run->preview.record.life, request->takes_way_back,
@@ -55,7 +57,7 @@ static void aim_preview(struct dry_run *run)
 static bool is_new_version(const struct dry_run *run)
 {
     const struct agent_request *request = &run->request;
-    return !request->restore &&
+    return !request->restore && !*request->snapshot &&
            (request->brings_file || runtime_changes_version(run->agent->runtime, request->target));
 }
 
@@ -84,6 +86,7 @@ static void describe_preview(struct dry_run *run)
                                       .restores = undo_get_backup_name(run->agent, request)};
         step.backs_up = next->step == OWNER_INSTALL && makes_backup(run, next->cause);
         run->backs_up |= step.backs_up;
+        step.swaps_data = *request->snapshot || run->agent->owner.life.subject == LIFE_OF_DATA;
         if (next->step == OWNER_PUT_DATA)
             describe_action(run->steps, "data",
                             "put the new data and genesis in place, once two thirds agree");
@@ -126,6 +129,10 @@ static const char *describe_way_back(const struct dry_run *run)
         return request->until_boot
                    ? "the host's next boot ends the maintenance, or `stagger unpause`"
                    : "`stagger unpause` ends the maintenance";
+    if (*request->snapshot)
+        return "if the trial fails, the previous data return; until it has passed: `stagger rollback`";
+    if (request->restore && agent->owner.life.subject == LIFE_OF_DATA)
+        return "`stagger reboot --snapshot` fetches a snapshot again";
     if (request->restore || request->takes_way_back)
         return "`stagger reboot --to` with the patch's name installs it again";
     if (!is_new_version(run))
@@ -144,7 +151,8 @@ static const char *describe_way_back(const struct dry_run *run)
 static void describe_trial(struct dry_run *run)
 {
     char time[INPUT_DURATION_MAX];
-    describe_action(run->steps, "trial", "the version has to %s for %s",
+    describe_action(run->steps, "trial", "the %s has to %s for %s",
+                    *run->request.snapshot ? "node" : "version",
                     agent_is_follower(run->agent) ? "stay in sync" : "sign",
                     concern_format_duration(VERDICT_PERIOD_MS, time));
 }
@@ -170,8 +178,12 @@ static bool describe_command(struct dry_run *run)
     core.policy = &policy;
     bool waits = preview_add_command(&run->preview, &core, &event);
     describe_turn(run, waits);
-    if (run->request.question == ASK_REBOOT && is_new_version(run))
+    if (run->request.question == ASK_REBOOT && (is_new_version(run) || *run->request.snapshot))
         describe_trial(run);
+    if (*run->request.snapshot) {
+        describe_action(run->steps, "delete", "the replaced data, once the trial has passed");
+        run->room = "the unpacked snapshot has to fit next to the present data; no backup is made";
+    }
     run->way_back = describe_way_back(run);
     return waits;
 }
@@ -282,6 +294,8 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
     if (request->question != ASK_REBOOT || restart_takes_request(agent, request))
         return losses;
     const char *backup = undo_get_backup_name(agent, request);
+    if (*request->snapshot)
+        snapshot_list_losses(agent, losses);
     if (*backup)
         json_array_append_new(
             losses,
@@ -290,7 +304,7 @@ static json_t *list_losses(const struct dry_run *run, const json_t *answer)
         json_array_append_new(losses, json_string("the maintenance ends"));
     if (is_new_version(run) && !runtime_makes_backups(agent->runtime))
         json_array_append_new(losses, json_string(WARNING_NO_BACKUP));
-    if (is_new_version(run) && settings_watches_only(agent->settings) &&
+    if ((is_new_version(run) || *request->snapshot) && settings_watches_only(agent->settings) &&
         strcmp(in_text(json_object_get(answer, "why"), "code"), "window") == 0)
         json_array_append_new(
             losses,

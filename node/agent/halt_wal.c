@@ -5,6 +5,7 @@
 #include "node/backup/kept_wal.h"
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
+#include "node/guard/snapshot.h"
 #include "node/home/places.h"
 #include "node/home/signing_state.h"
 #include "node/upgrade/situation.h"
@@ -17,6 +18,8 @@ bool halt_wal_might_be_needed(const struct agent *agent)
     const char *home = place_home(agent->settings);
     if (!home || agent_is_follower(agent))
         return false;
+    if (agent->owner.life.subject == LIFE_OF_DATA && !guard_has_signed_on_snapshot(agent))
+        return false; /* its votes return with the replaced data */
     const uint64_t voted_at =
         place_signs_remotely(home) ? agent->node.facts.shown + 1 : place_signed_height(home);
     return vitals_find_head(&agent->vitals) <= voted_at;

@@ -5,6 +5,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
+#include "node/agent/snapshot.h"
 #include "node/agent/stop_gate.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
@@ -111,6 +112,8 @@ int64_t last_look_decide(struct agent *agent)
         return LOOK_POLL_MS;
     if (precheck_withdraws_stop(agent) || has_turn_lost_proof(agent) ||
         arming_withdraws_stop(agent))
+        return withdraw_stop(agent);
+    if (agent->owner.doing.cause == CAUSE_TURN && snapshot_holds_turn(agent))
         return withdraw_stop(agent);
     if (check_awaits_databases())
         return CHECK_AWAITED_MS / 4;

@@ -19,6 +19,7 @@
 #include "node/upgrade/turn_refusal.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/guard/guard.h"
+#include "node/guard/snapshot.h"
 #include "node/guard/witness.h"
 #include "node/state/permit.h"
 #include "node/status/extension.h"
@@ -244,7 +245,8 @@ static void answer(struct agent *agent, struct control_client *client,
                    const struct agent_request *request, json_t *object)
 {
     bool restarts =
-        request->question != ASK_PAUSE && !*request->target && owner_is_restarting(&agent->owner);
+        request->question != ASK_PAUSE && !*request->target && !*request->snapshot &&
+        owner_is_restarting(&agent->owner);
     if (request->question == ASK_PAUSE)
         warnings_add_to_answer(object, "risks", warnings_list_for_request(agent, request));
     if (!request->wait || request->dry_run || !in_bool(object, "ok")) {
@@ -283,7 +285,7 @@ static json_t *obey_reboot(struct agent *agent, const struct agent_request *requ
 /* Returns the answer to a reboot that a rollback covers, or NULL. */
 static json_t *answer_if_covered(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->question != ASK_REBOOT)
+    if (request->question != ASK_REBOOT || *request->snapshot)
         return NULL;
     if (life_keeps_previous(&agent->owner.life) && agent->core.memory.step == STEP_RESTORE &&
         (!*request->target || strcmp(request->target, runtime_previous(agent->runtime)) == 0))
@@ -403,7 +405,10 @@ static json_t *aim_reboot(struct agent *agent, const struct agent_request *reque
                          : request->restore && request->takes_way_back;
     json_t *warnings = warnings_list_for_request(agent, request);
     agent->desk->is_taking_reboot = true;
-    if (agent_request_only_restarts(request) && *requests_get_waiting_patch(&agent->owner.requests))
+    bool is_change_waiting =
+        *requests_get_waiting_patch(&agent->owner.requests) || guard_wants_snapshot(agent);
+    agent->node.snapshot.is_being_requested = *request->snapshot != '\0';
+    if (agent_request_only_restarts(request) && is_change_waiting)
         return warnings_add_to_answer(join_waiting_patch(agent, request), "risks", warnings);
     json_t *object = runtime_aim(agent->runtime, request->target, &fault)
                          ? obey_reboot(agent, request, is_return)
@@ -435,6 +440,10 @@ static uint64_t accept_reboot(struct agent *agent, const struct agent_request *r
     bool needs_turn = agent->core.memory.errand == ERRAND_REBOOT &&
                       (!*request->target || strcmp(request->target, aimed) == 0);
     enum request_kind kind = *request->target ? REQUEST_INSTALL : REQUEST_RESTART;
+    if (*request->snapshot) {
+        kind = REQUEST_LOAD;
+        agent->node.snapshot.stage = SNAPSHOT_READY;
+    }
     struct request wanted = {.owner = request->owner,
                              .plan = request->plan,
                              .kind = request->restore ? REQUEST_RETURN : kind,
@@ -465,7 +474,7 @@ static void answer_check(struct agent *agent, bool ok, const char *text)
         ok ? aim_reboot(agent, &desk->reboot) : json_refusal(COMMAND_REFUSED, "target", "%s", text);
     if (in_bool(object, "ok"))
         desk->reboot.id = accept_reboot(agent, &desk->reboot);
-    desk->is_taking_reboot = false;
+    desk->is_taking_reboot = agent->node.snapshot.is_being_requested = false;
     if (!own && in_bool(object, "ok"))
         group_note_reboot(agent);
     if (in_bool(object, "ok") && desk->telling == GROUP_CANNOT_TELL && !desk->reboot.restore &&
@@ -626,6 +635,8 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
     enum coord_reason refusal = agent_needs_no_chain(agent, request)
                                     ? REASON_NONE
                                     : agent_rehearse(agent, agent_request_command(request));
+    if (request->is_preliminary && *request->snapshot && refusal == REASON_BUSY)
+        return json_pack("{s:b, s:b}", "ok", 1, "asking", 1); /* a download must not be lost to it */
     if (request->dry_run)
         return refusal == REASON_NONE ? agent_begin_dry_run(agent, client, request)
                                       : refuse_for_core(agent, refusal);
@@ -645,7 +656,11 @@ json_t *agent_order(struct agent *agent, struct control_client *client,
             object, json_refusal(COMMAND_FAILED, "store",
                                  "the hold cannot be saved, so it would end with the agent's next "
                                  "restart: make room in agent.dir, and run `stagger hold` again"));
-    if (refusal == REASON_NOTHING && guard_has_previous_version(agent))
+    if (refusal == REASON_NOTHING && agent->owner.life.subject == LIFE_OF_DATA)
+        json_set(object, "text",
+                 json_string("there is nothing to cancel, since the turn is over; `stagger cancel "
+                             "--restore` brings back the data from before the snapshot"));
+    else if (refusal == REASON_NOTHING && guard_has_previous_version(agent))
         json_set(
             object, "text",
             json_sprintf(

@@ -237,13 +237,17 @@ static bool can_cancel_queued_turn(const struct coord_memory *m)
 
 void agent_say_outdated(struct agent *agent, const struct request *request)
 {
-    struct problem problem = problem_make_about(
-        PROBLEM_REQUEST_OUTDATED, *request->version ? request->version : "the previous version");
-    problem_advise(&problem,
-                   advice_mention(*request->version
-                                      ? SHELL_LINE("stagger", "reboot", "--to", request->version)
-                                      : SHELL_LINE("stagger", "reboot", "--to", "VERSION"),
-                                  "if it fits the upgraded chain, request it again"));
+    const bool loads = request->kind == REQUEST_LOAD;
+    const char *unnamed = loads ? "the snapshot" : "the previous version";
+    struct problem problem = problem_make_about(PROBLEM_REQUEST_OUTDATED,
+                                                *request->version ? request->version : unnamed);
+    problem_advise(
+        &problem, loads
+                      ? advice_mention(SHELL_LINE("stagger", "reboot", "--snapshot", "URL"),
+                                       "load one from after the upgrade")
+                      : advice_mention(SHELL_LINE("stagger", "reboot", "--to",
+                                                  *request->version ? request->version : "VERSION"),
+                                       "if it fits the upgraded chain, request it again"));
     agent_say(agent, LEVEL_UNUSUAL, "%s", problem_describe(problem).text);
     if (agent->messages && request->owner == REQUEST_OF_OPERATOR)
         message_queue_report_event(agent->messages, agent->open_alerts->origin.moniker,

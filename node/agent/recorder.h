@@ -46,6 +46,9 @@ void recorder_end_step(struct agent *agent, bool ok, const char *text);
 /* Records that the node has exited by itself, as its driver words it. */
 void recorder_take_exit(struct agent *agent, const char *text);
 
+/* Records what the end of a snapshot has freed. It takes the reference. */
+void recorder_take_freed_room(struct agent *agent, json_t *facts);
+
 /* Counts the blocks of the feed's view that are not counted yet. */
 void recorder_count_blocks(struct agent *agent);
 /* Records the problems from the level warning up that have begun, got worse or ended. */

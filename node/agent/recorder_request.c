@@ -37,6 +37,7 @@ static json_t *build_request_json(const struct agent_request *request)
     set_text_if_any(facts, "sudo_user", caller->sudo_user);
     set_text_if_any(facts, "reason", request->reason);
     set_text_if_any(facts, "target", request->target);
+    set_text_if_any(facts, "snapshot", request->snapshot);
     return facts;
 }
 
@@ -44,6 +45,8 @@ static const char *classify_restart(const struct agent *agent, const struct agen
 {
     if (request->restore || request->takes_way_back || agent->owner.life.wants_return)
         return "rollback";
+    if (*request->snapshot)
+        return "snapshot";
     return *request->target ? "patch" : "restart";
 }
 
@@ -90,6 +93,14 @@ void recorder_take_restart(struct agent *agent, const struct agent_request *requ
     json_set(facts, "without_turn", json_true());
     recorder_join_or_begin_work(agent, facts);
     write_request(agent, request, facts);
+}
+
+void recorder_take_freed_room(struct agent *agent, json_t *facts)
+{
+    if (agent->recorder)
+        recorder_write_event(agent, "freed", facts);
+    else
+        json_decref(facts);
 }
 
 /* Returns whether the request could change something, or is the check before one that could. */

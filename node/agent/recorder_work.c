@@ -165,7 +165,8 @@ static void end_current_work(struct agent *agent, bool is_replaced)
              json_integer(recorder_now_ms(agent->recorder) - work->began_ms));
     json_t *version = recorder_build_version_json(agent->recorder);
     json_set(work->result, "to", version);
-    if (is_of_kind(work, "patch") && strcmp(judge_steps(agent, work), "done") == 0) {
+    const bool has_trial = is_of_kind(work, "patch") || is_of_kind(work, "snapshot");
+    if (has_trial && strcmp(judge_steps(agent, work), "done") == 0) {
         forget_work(agent, trial);
         *trial = (struct piece){.result = json_copy(work->result), .request_id = work->request_id};
         json_set(trial->result, "tried", json_incref(version));
@@ -224,6 +225,8 @@ void recorder_queue_work(struct agent *agent, enum work_place place, json_t *fac
     if (place == WORK_NEXT_MAINTENANCE && is_of_kind(current, "maintenance") &&
         agent->core.memory.errand == ERRAND_MAINTENANCE) {
         join_work(facts, current);
+    } else if (is_of_kind(next, "snapshot") && events_has_text(facts, "kind", "restart")) {
+        join_work(facts, next); /* the snapshot keeps its turn */
     } else if (is_of_kind(next, in_text(facts, "kind")) &&
                events_has_text(next->result, "target", in_text(facts, "target"))) {
         join_work(facts, next);

@@ -6,6 +6,7 @@
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
+#include "node/agent/snapshot.h"
 #include "node/agent/stop_gate.h"
 #include "node/backup/backup.h"
 #include "node/base/identity.h"
@@ -130,6 +131,8 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
     }
     if (!refusal)
         refusal = find_general_refusal(agent, request);
+    if (!refusal && *request->snapshot) /* before the question whether the chain continues */
+        refusal = refuse_if_node_cannot_restart(agent, request);
     if (!refusal)
         refusal = stop_gate_refuse(agent, request, STOP_IN_HALT, STOP_GETS_NO_TURN);
     if (!refusal)
@@ -143,6 +146,8 @@ json_t *agent_refusal(const struct agent *agent, const struct agent_request *req
     if (is_busy)
         return NULL;
     refusal = refuse_if_node_cannot_restart(agent, request);
+    if (!refusal)
+        refusal = snapshot_refuse_request(agent, request);
     return refusal ? refusal : refuse_patch_without_backup(agent, request);
 }
 

@@ -115,6 +115,7 @@ enum {
     SUDO_USER,
     WAS_ROOT,
     PRELIMINARY,
+    SNAPSHOT,
     KEY_COUNT
 };
 
@@ -148,6 +149,7 @@ static const struct key keys[KEY_COUNT] = {
     [SUDO_USER] = {"sudo_user", take_text, TEXT_AT(caller.sudo_user)},
     [WAS_ROOT] = {"was_root", take_bool, AT(caller.was_root)},
     [PRELIMINARY] = {"preliminary", take_bool, AT(is_preliminary)},
+    [SNAPSHOT] = {"snapshot", take_reason, TEXT_AT(snapshot)},
 };
 
 /* A command of an operator's tells the core something, and who waits behind it waits for the goal. */
@@ -176,7 +178,7 @@ static const struct {
     [ASK_REBOOT] = {"reboot",
                     KEY(TO) | KEY(EXPECTED) | KEY(WAIT) | KEY(END_MAINTENANCE) | KEY(NO_BUDGET) |
                         KEY(NOW) | KEY(FORCE) | KEY(DRY_RUN) | KEY(BRINGS_FILE) | KEY(REASON) |
-                        KEY(PRELIMINARY),
+                        KEY(PRELIMINARY) | KEY(SNAPSHOT),
                     COMMAND_REBOOT, GOAL_DONE},
     [ASK_CANCEL] = {"cancel", KEY(RESTORE), COMMAND_CANCEL, GOAL_DONE},
     [ASK_FORGET] = {"forget", 0, COMMAND_COUNT, GOAL_DONE},
@@ -198,7 +200,7 @@ bool agent_request_skips_turn(const struct agent_request *request)
     if (request->question == ASK_ROLLBACK)
         return request->now;
     return request->question == ASK_REBOOT && request->now &&
-           (*request->target || request->restore);
+           !agent_request_only_restarts(request);
 }
 
 bool agent_request_has_no_turn(const struct agent_request *request)
@@ -274,8 +276,9 @@ bool agent_request_read(const json_t *object, struct agent_request *request, str
         return fault_set(fault, "name, height: one is missing; an upgrade needs both");
     if (request->question == ASK_SIGNING_STATE && !request->choice)
         return fault_set(fault, "choice: it is missing; expected restore or reset");
-    if (request->now && request->question == ASK_REBOOT && !*request->target &&
-        request->end_maintenance)
+    if (*request->snapshot && *request->target)
+        return fault_set(fault, "snapshot: it cannot be combined with `to`");
+    if (request->now && agent_request_only_restarts(request) && request->end_maintenance)
         return fault_set(fault, "now: without `to`, it ends no maintenance");
     if (request->question == ASK_PAUSE && !request->reason[0])
         return fault_set(fault, "reason: it is missing; say why you take the node down");
@@ -313,5 +316,8 @@ bool agent_request_from_words(const struct shell_line *command, struct agent_req
     }
     bool is_request = agent_request_read(object, request, NULL);
     json_decref(object);
+    /* Its command fetches it first, and asks whether the chain continues. */
+    if (is_request && *request->snapshot)
+        request->dry_run = request->force = true;
     return is_request;
 }

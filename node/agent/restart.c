@@ -48,8 +48,8 @@ static bool awaits_word_about_height(const struct agent *agent)
 
 bool restart_takes_request(const struct agent *agent, const struct agent_request *request)
 {
-    if (request->question != ASK_REBOOT || *request->target || request->restore ||
-        request->end_maintenance || request->owner != REQUEST_OF_OPERATOR)
+    if (!agent_request_only_restarts(request) || request->end_maintenance ||
+        request->owner != REQUEST_OF_OPERATOR)
         return false;
     if (is_typed_with_now(agent, request) || owner_is_restarting(&agent->owner) ||
         awaits_word_about_height(agent))
@@ -129,6 +129,7 @@ static bool is_plain_reboot_queued(const struct agent *agent)
 {
     const struct coord_memory *memory = &agent->core.memory;
     bool does_more = *runtime_target(agent->runtime) || agent->owner.life.wants_return ||
+                     requests_has_waiting_load(&agent->owner.requests) ||
                      settings_given(agent->settings, SETTING_COMMAND_REINIT) ||
                      settings_bool(agent->settings, SETTING_COMMAND_REBOOTS_HOST);
     return agent_hears_commands(agent) && memory->errand == ERRAND_REBOOT &&

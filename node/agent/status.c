@@ -293,7 +293,8 @@ json_t *agent_trial_json(const struct agent *agent)
     if (!guard_has_previous_version(agent) || agent->core.memory.step == STEP_REINIT)
         return json_null();
     write_missing_proof(agent, needs, sizeof needs);
-    return json_pack("{s:o, s:o, s:b, s:s, s:o, s:o?, s:I, s:I}", "version",
+    return json_pack("{s:s, s:o, s:o, s:b, s:s, s:o, s:o?, s:I, s:I}", "subject",
+                     agent->owner.life.subject == LIFE_OF_DATA ? "snapshot" : "version", "version",
                      json_some(agent->owner.life.version), "previous",
                      json_some(runtime_previous(agent->runtime)), "can_return",
                      guard_can_roll_back(agent), "needs", needs, "missed",

@@ -35,6 +35,23 @@ static bool say_of_plain_restart(struct agent *agent, const struct coord_say *wh
     return true;
 }
 
+/* Does the same in the words for a snapshot. */
+static bool say_of_snapshot(struct agent *agent, const struct coord_say *what)
+{
+    if (what->line == SAY_EXITED)
+        agent_say(agent, what->level,
+                  "the node has exited with the snapshot (%" PRId64 " of %" PRId64 " times)",
+                  what->number[1], what->number[2]);
+    else if (what->line == SAY_STALLED || what->line == SAY_MUTE || what->line == SAY_OVERDUE)
+        agent_say(agent, what->level, "the snapshot has failed its trial%s%s",
+                  *agent->node.failure ? ": " : "", last_words_describe_failure(agent).text);
+    else if (what->line == SAY_RESTORING)
+        agent_say(agent, what->level, "restoring the previous data");
+    else
+        return false;
+    return true;
+}
+
 static void say(struct agent *agent, const struct coord_say *what)
 {
     char text[300];
@@ -45,6 +62,8 @@ static void say(struct agent *agent, const struct coord_say *what)
         return;
     }
     if (guard_is_plain_restart(agent) && say_of_plain_restart(agent, what))
+        return;
+    if (agent->owner.life.subject == LIFE_OF_DATA && say_of_snapshot(agent, what))
         return;
     bool gives_up = what->line == SAY_STALLED || what->line == SAY_MUTE;
     bool votes_nil = verdict == VERDICT_SIGNS_NOTHING && agent->guard.trial.has_voted_nil;

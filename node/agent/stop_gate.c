@@ -6,10 +6,12 @@
 #include "node/agent/internal.h"
 #include "node/agent/precheck.h"
 #include "node/agent/restart.h"
+#include "node/agent/snapshot.h"
 #include "node/base/json_value.h"
 #include "node/group/group.h"
 #include "node/guard/boot_bar.h"
 #include "node/guard/guard.h"
+#include "node/guard/snapshot.h"
 #include "node/guard/witness.h"
 #include "node/runtime/start_obstacle.h"
 #include "node/state/need.h"
@@ -45,6 +47,8 @@ static enum stop_cause classify_reboot(const struct agent *agent,
     if (request->restore || request->takes_way_back ||
         (agent->runtime && agent_names_previous_version(agent, request)))
         return request->now ? STOP_FOR_ROLLBACK_NOW : STOP_FOR_ROLLBACK;
+    if (*request->snapshot)
+        return request->now ? STOP_FOR_SNAPSHOT_NOW : STOP_FOR_SNAPSHOT;
     if (!request->now)
         return STOP_FOR_TURN;
     return *request->target ? STOP_FOR_PATCH_NOW : STOP_FOR_RESTART_NOW;
@@ -78,6 +82,9 @@ struct stop_wish stop_gate_classify_turn(const struct agent *agent)
     const bool is_forced = turn->errand == ERRAND_REBOOT && is_turn_forced(agent);
     if (agent->owner.life.wants_return || guard_is_way_back_queued(agent))
         return (struct stop_wish){turn->forced ? STOP_FOR_ROLLBACK_NOW : STOP_FOR_ROLLBACK,
+                                  is_forced};
+    if (guard_wants_snapshot(agent))
+        return (struct stop_wish){turn->forced ? STOP_FOR_SNAPSHOT_NOW : STOP_FOR_SNAPSHOT,
                                   is_forced};
     return (struct stop_wish){turn->forced ? STOP_FOR_PATCH_NOW : STOP_FOR_TURN, is_forced};
 }
@@ -219,6 +226,10 @@ static json_t *refuse_heavy_validator(const struct agent_request *request, const
 {
     struct shell_line command = SHELL_LINE("stagger", "reboot", "--now");
     char line[SHELL_TEXT_MAX];
+    if (*request->snapshot)
+        return json_refusal(COMMAND_REFUSED, code,
+                            "this validator has a third of the voting power or more, so the chain "
+                            "would halt, and might need the votes that a snapshot lacks");
     if (request->question == ASK_PAUSE)
         command = SHELL_LINE("stagger", "pause", "--force", "--reason", request->reason);
     else if (*request->target)
@@ -337,6 +348,9 @@ json_t *stop_gate_refuse(const struct agent *agent, const struct agent_request *
         [STOP_NO_BACKUP] = find_lack_of_backup,
         [STOP_IN_HALT] = find_halt,
         [STOP_IN_FAILED_HALT] = find_failed_halt,
+        [STOP_CHAIN_HALTED] = snapshot_find_halt,
+        [STOP_OTHER_CHANGE] = snapshot_find_other_change,
+        [STOP_CHAIN_UNSEEN] = snapshot_find_unseen_chain,
         [STOP_ALWAYS_NEEDED] = find_lasting_need,
         [STOP_GETS_NO_TURN] = find_lack_of_turn,
         [STOP_GROUP_NEEDS] = find_need_of_group,

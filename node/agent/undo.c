@@ -287,6 +287,9 @@ json_t *undo_list_losses(const struct agent *agent, const struct agent_request *
     const char *previous = is_later ? life->way_back.previous : runtime_previous(agent->runtime);
     const char *name = undo_get_backup_name(agent, request);
     struct backup_node node;
+    if (life->subject == LIFE_OF_DATA)
+        return json_pack("[s, o]", "the previous data return, and the snapshot is deleted",
+                         describe_jail(agent));
     json_t *losses = json_array();
     if (is_later && life_returns_in_place(life))
         patch = "the files that you have copied over it";

@@ -6,6 +6,7 @@
 #include "node/agent/desk.h"
 #include "node/agent/recorder.h"
 #include "node/agent/restart.h"
+#include "node/agent/snapshot.h"
 #include "node/agent/wait_step.h"
 #include "node/base/json_value.h"
 #include "node/guard/evidence.h"
@@ -149,6 +150,12 @@ static json_t *find_failure(const struct agent *agent, const struct request *req
             "the work failed, and the node is back in its previous state; `stagger explain` shows why");
     if (!request->id || request_has_succeeded(request))
         return NULL;
+    if (request->kind == REQUEST_LOAD)
+        return json_refusal(COMMAND_FAILED, "called-off",
+                            "the snapshot is removed, and the node has its previous data: %s",
+                            request->stage == REQUEST_OUTDATED
+                                ? "an upgrade has come before its turn"
+                                : "its request was cancelled or replaced");
     if (request->stage == REQUEST_OUTDATED)
         return failed("called-off",
                       "this version was not installed: an upgrade has come before its turn");
@@ -193,9 +200,14 @@ static json_t *judge_done(const struct agent *agent, const struct agent_waiter *
     if (!agent_is_idle(agent) ||
         (rebooted && (agent_node_or_chain_is_upgrading(agent) || is_doubtful(agent))))
         return NULL;
+    const bool loads = waiter->request.kind == REQUEST_LOAD;
+    if (loads && snapshot_is_unfinished(agent))
+        return NULL;
     json_t *failure = find_failure(agent, &waiter->request);
     if (failure)
         return failure;
+    if (loads)
+        return snapshot_answer_success(agent);
     bool is_on_trial = rebooted && guard_is_patch_on_trial(agent);
     if (rebooted && agent_is_follower(agent))
         return reached("done", is_on_trial ? IN_SYNC ON_TRIAL : IN_SYNC);

@@ -24,7 +24,11 @@ static const char *describe_driver_step(const struct agent *agent, enum coord_st
     const char *target = runtime_target(agent->runtime);
     if (step == STEP_STOP)
         return agent->vitals.process.state == VITALS_PROCESS_DOWN ? "" : "stopping the node";
-    if (step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING)
+    const bool is_of_data = agent->owner.life.subject == LIFE_OF_DATA;
+    const bool returns = step == STEP_RESTORE || agent->owner.life.stage == LIFE_RETURNING;
+    if (is_of_data && step != STEP_START)
+        return returns ? "restoring the previous data" : "putting the snapshot in place";
+    if (returns)
         return guard_is_plain_restart(agent) ? STARTING : RESTORING;
     if (step == STEP_START)
         return STARTING;
@@ -76,6 +80,9 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
     default:
         if (status->wanted)
             return "waiting for a turn";
+        if (waiter->request.kind == REQUEST_LOAD)
+            return guard_is_on_trial(agent) ? "waiting for the end of the snapshot's trial"
+                                            : "deleting the data that are no longer needed";
         return waiter->goal == GOAL_BACK && agent_is_follower(agent)
                    ? describe_return(agent, is_driven)
                    : status->sentence;

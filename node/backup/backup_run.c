@@ -24,7 +24,9 @@
 #include "node/backup/config_copy.h"
 #include "node/home/places.h"
 #include "node/backup/kept_wal.h"
+#include "node/backup/reserve.h"
 #include "node/backup/restore.h"
+#include "node/backup/snapshot_store.h"
 #include "node/backup/swap.h"
 #include "node/backup/version_copy.h"
 #include "node/base/rights.h"
@@ -210,6 +212,22 @@ static bool put_back(struct backup_run *run, struct fault *fault)
     return good;
 }
 
+/* Without backups, the room for a restore was reserved only for the snapshot. */
+static bool remove_snapshot(struct backup_run *run, struct fault *fault)
+{
+    struct stat data;
+    uint64_t freed_bytes = 0;
+    const bool was_loaded = snapshot_read_stage(run->backup.tree.home) == SNAPSHOT_LOADED;
+    if (run->count == 0)
+        backup_release_room(&run->backup);
+    if (!snapshot_remove(&run->backup, &freed_bytes, fault))
+        return false;
+    if (was_loaded && stat(run->backup.data, &data) == 0)
+        run->room = held_room_advise(&run->backup, data.st_dev);
+    run->room.freed_bytes = freed_bytes;
+    return true;
+}
+
 static bool work(struct backup_run *run, struct fault *fault)
 {
     switch (run->work) {
@@ -233,6 +251,12 @@ static bool work(struct backup_run *run, struct fault *fault)
         return version_copy_make(&run->backup, fault);
     case BACKUP_COPY_VERSION_ON_TRIAL:
         return version_copy_make_for_trial(&run->backup, fault);
+    case BACKUP_LOAD_SNAPSHOT:
+        return snapshot_load(&run->backup, fault);
+    case BACKUP_RETURN_FROM_SNAPSHOT:
+        return snapshot_return(&run->backup, run->config.keeps_wal, fault);
+    case BACKUP_REMOVE_SNAPSHOT:
+        return remove_snapshot(run, fault);
     case BACKUP_TIDY:
         break;
     }
@@ -244,7 +268,8 @@ static void *thread(void *context)
     struct backup_run *run = context;
     struct fault fault;
     bool writes = run->work != BACKUP_LOOK && run->work != BACKUP_MEASURE &&
-                  run->work != BACKUP_WEIGH && run->work != BACKUP_TIDY;
+                  run->work != BACKUP_WEIGH && run->work != BACKUP_TIDY &&
+                  run->work != BACKUP_REMOVE_SNAPSHOT;
     if (writes)
         pthread_mutex_lock(&writing);
     run->ok = work(run, &fault);
@@ -309,8 +334,7 @@ static int on_news(zloop_t *loop, zmq_pollitem_t *item, void *argument)
 static bool take_settings(struct backup_run *run, struct fault *fault)
 {
     const struct settings *settings = run->config.settings;
-    bool spares_data = run->work == BACKUP_COPY_VERSION ||
-                       run->work == BACKUP_COPY_VERSION_ON_TRIAL ||
+    bool spares_data = run->work >= BACKUP_COPY_VERSION ||
                        (!*run->name && (run->work == BACKUP_MAKE || run->work == BACKUP_RESTORE));
     const char *dir = run->config.agent_dir;
     bool is_recorded =
@@ -320,6 +344,8 @@ static bool take_settings(struct backup_run *run, struct fault *fault)
         is_open = backup_open_recorded(&run->backup, settings, dir, run->name, fault);
     else
         is_open = (spares_data ? backup_open_home : backup_open)(&run->backup, settings, fault);
+    if (is_open && run->work == BACKUP_REMOVE_SNAPSHOT) /* it only weighs the backups */
+        (void)!backup_open(&run->backup, settings, NULL);
     if (!is_open || !backup_count(settings, &run->count, fault))
         return false;
     if (is_recorded && run->work == BACKUP_MAKE)

@@ -22,8 +22,11 @@ enum backup_work {
     BACKUP_MAKE, /* keeps what a rollback needs: the data, the settings and the version's folder */
     BACKUP_RESTORE, /* the rollback */
     BACKUP_TIDY,
-    BACKUP_COPY_VERSION,
+    BACKUP_COPY_VERSION, /* from here on, none needs the folder of the backups */
     BACKUP_COPY_VERSION_ON_TRIAL,
+    BACKUP_LOAD_SNAPSHOT, /* these three are in snapshot_store.h */
+    BACKUP_RETURN_FROM_SNAPSHOT,
+    BACKUP_REMOVE_SNAPSHOT, /* the caller has the lock; its result is in `room` */
 };
 
 struct backup_run_config {

@@ -117,7 +117,7 @@ static struct advice advise_on_halts(const char *data, dev_t disk)
                           room.bytes / MB, names);
 }
 
-static struct advice advise_on_backups(const struct backup *backup, dev_t disk)
+static struct advice advise_on_backups(const struct backup *backup, dev_t disk, uint64_t *bytes)
 {
     struct room room = {.disk = disk};
     char above[COSMOVISOR_PATH_MAX];
@@ -126,6 +126,7 @@ static struct advice advise_on_backups(const struct backup *backup, dev_t disk)
     backup_find_above(backup, above);
     if (strcmp(above, backup->folder) != 0)
         add_backups(&room, backup, above);
+    *bytes = room.bytes;
     if (!*room.oldest)
         return ADVICE_NONE;
     bool can_tidy =
@@ -153,8 +154,11 @@ struct room_advice held_room_advise(const struct backup *backup, dev_t disk)
 {
     if (swap_has_record(backup->tree.home)) /* an unfinished restore can need any of them */
         return (struct room_advice){.steps = {ADVICE_NONE}};
+    uint64_t bytes = 0;
+    const struct advice of_backups =
+        *backup->data ? advise_on_backups(backup, disk, &bytes) : ADVICE_NONE;
     return (struct room_advice){
+        .backups_bytes = bytes,
         .steps = {strchr(backup->data, '/') ? advise_on_halts(backup->data, disk) : ADVICE_NONE,
-                  *backup->data ? advise_on_backups(backup, disk) : ADVICE_NONE,
-                  advise_on_versions(backup->tree.home, disk)}};
+                  of_backups, advise_on_versions(backup->tree.home, disk)}};
 }

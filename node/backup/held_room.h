@@ -10,11 +10,14 @@
 #include "node/problem/advice.h"
 
 #define ROOM_HOLDERS 3
+#define ROOM_OF_BACKUPS 1 /* among the steps */
 
 /* A step for each of the three, with the command that frees its room. It is empty if there is
  * nothing to free. */
 struct room_advice {
     struct advice steps[ROOM_HOLDERS];
+    uint64_t backups_bytes;
+    uint64_t freed_bytes; /* by the removal of a snapshot's folders, if that has come before */
 };
 
 /* It reads whole folders, so it is not for a loop. */

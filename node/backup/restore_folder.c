@@ -357,6 +357,8 @@ static bool is_cancelled(const struct backup *backup)
 static bool replace_entries(struct restore_plan *plan, const struct plan_folder *folder,
                             const struct plan_site *site, struct fault *fault)
 {
+    if (plan->only_renames)
+        return add_moves(plan, folder, site->aside, folder->source, fault);
     if (copy_to_staging(plan, folder, site->staged, SAVING_NONE, fault))
         return add_moves(plan, folder, site->aside, site->staged, fault);
     if (is_cancelled(plan->backup))
@@ -414,7 +416,7 @@ static bool replace_subfolder_entries(struct restore_plan *plan, const struct pl
     if (!make_inner_folder(live, outer->live, name, fault))
         return false;
     if (!place_is_same_mount(live, outer->live))
-        return plan_replace_folder(plan, &inner, NULL, fault);
+        return plan->only_renames || plan_replace_folder(plan, &inner, NULL, fault);
     return make_inner_folder(site.staged, outer_site->staged, name, fault) &&
            make_inner_folder(site.aside_part, outer_site->aside_part, name, fault) &&
            disk_join_path(site.aside, outer_site->aside, name, fault) &&
@@ -482,4 +484,22 @@ bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *fo
     if (aside)
         memcpy(aside, site.aside, PATH_MAX);
     return replace_with_site(plan, folder, &site, fault);
+}
+
+bool plan_rename_folder(struct restore_plan *plan, const struct plan_folder *folder,
+                        const char *aside, struct fault *fault)
+{
+    struct plan_site site;
+    plan->only_renames = true;
+    if (can_exchange(plan, folder)) {
+        int OPENED live = disk_folder(folder->live, fault);
+        int OPENED source = live < 0 ? -1 : disk_folder(folder->source, fault);
+        (void)unlinkat(live, MARK_NAME, 0); /* as in exchange_folder() */
+        swap_add(&plan->swap, SWAP_EXCHANGE, folder->source, folder->live);
+        return source >= 0 && marked_write(source, "snapshot", plan->backup->data, fault);
+    }
+    snprintf(site.staged, sizeof site.staged, "%s", folder->source);
+    snprintf(site.aside, sizeof site.aside, "%s", aside);
+    snprintf(site.aside_part, sizeof site.aside_part, "%s", aside);
+    return folder_make(aside, fault) && replace_with_site(plan, folder, &site, fault);
 }

@@ -36,6 +36,7 @@ struct restore_plan {
     size_t kept_count;
     struct plan_disk disks[PLAN_DISKS_MAX];
     size_t disk_count;
+    bool only_renames; /* plan_rename_folder() has the plan */
 };
 
 /* Two folders on the disk of what is replaced: one for the replacement, one for what it
@@ -94,6 +95,12 @@ MUST_CHECK bool plan_open_store(const char *folder, char store[PATH_MAX], struct
  * exchanged as a whole. */
 MUST_CHECK bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *folder,
                                     char aside[PATH_MAX], struct fault *fault);
+
+/* Adds the steps that rename the entries of folder->source into place, and the present ones into
+ * `aside`, whose name is that of the source without its last ending. It copies nothing, so it leaves
+ * a disk that is mounted in the folder to the caller. */
+MUST_CHECK bool plan_rename_folder(struct restore_plan *plan, const struct plan_folder *folder,
+                                   const char *aside, struct fault *fault);
 
 /* Checks that each disk on which the present data are deleted before the backup is copied will have
  * enough space. Call it when all other copies are made. */

@@ -1,10 +1,12 @@
 /* Downloads files over http or https, or copies local ones, and verifies their checksums. All
  * calls block. */
+#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +29,12 @@
 #define PROGRESS_S 10
 #define MB 1000000
 
+static constexpr long STREAM_BUFFER_BYTES = 512 << 10;
+static constexpr int TICK_MS = 1000;
+/* With pauses of 1, 2, 3 ... seconds, a connection can be lost for over three minutes. */
+static constexpr int RESUMES_MAX = 20;
+static constexpr size_t IDENTITY_MAX = 400;
+
 struct transfer {
     const struct fetch *fetch;
     int fd;
@@ -34,6 +42,13 @@ struct transfer {
     int64_t size, max_bytes;
     time_t reported_at;
     bool full;
+    /* The rest is for a stream, which has no file. */
+    const struct download_stream *stream;
+    CURL *easy;                  /* of the request whose first bytes have not come yet, or NULL */
+    int64_t total;               /* -1: not known */
+    char identity[IDENTITY_MAX]; /* what the server has first said of the file; "": nothing */
+    bool has_changed;            /* it has said something else since */
+    bool is_broken;              /* the latest request has failed in a way that can pass */
 };
 
 /* --- checksums --- */
@@ -142,13 +157,52 @@ bool download_listed_checksum(const struct fetch *fetch, struct plan_info_source
 
 /* --- one transfer --- */
 
+/* Compares what a response says of the file with what the first one has said. */
+static bool is_same_file(struct transfer *transfer)
+{
+    struct curl_header *header;
+    char identity[IDENTITY_MAX] = "";
+    curl_off_t length = -1;
+    (void)curl_easy_getinfo(transfer->easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    if (curl_easy_header(transfer->easy, "ETag", 0, CURLH_HEADER, -1, &header) == CURLHE_OK ||
+        curl_easy_header(transfer->easy, "Last-Modified", 0, CURLH_HEADER, -1, &header) ==
+            CURLHE_OK)
+        snprintf(identity, sizeof identity, "%s", header->value);
+    const int64_t total = length < 0 ? -1 : transfer->size + length;
+    transfer->easy = NULL;
+    if (transfer->size == 0) {
+        memcpy(transfer->identity, identity, sizeof identity);
+        transfer->total = total;
+    }
+    transfer->has_changed = strcmp(identity, transfer->identity) != 0 ||
+                            (total >= 0 && transfer->total >= 0 && total != transfer->total);
+    return !transfer->has_changed;
+}
+
+/* Hashes a stream's bytes, and passes them on. Returns false to abort the transfer. */
+static bool pass_on(struct transfer *transfer, const char *bytes, size_t size)
+{
+    if (size > 0 && transfer->easy && !is_same_file(transfer))
+        return false;
+    transfer->size += (int64_t)size;
+    return (!transfer->hash || EVP_DigestUpdate(transfer->hash, bytes, size) == 1) &&
+           transfer->stream->take(transfer->stream->owner, bytes, size, transfer->total);
+}
+
+static int on_tick(void *owner, curl_off_t, curl_off_t, curl_off_t, curl_off_t)
+{
+    return !pass_on(owner, "", 0);
+}
+
 /* Writes and hashes received bytes, and reports progress. Returns 0 to abort the transfer. */
 static size_t on_bytes_received(char *bytes, size_t size, size_t count, void *owner)
 {
     struct transfer *transfer = owner;
     char line[80];
-    time_t now = time(NULL);
     size *= count;
+    if (transfer->stream)
+        return pass_on(transfer, bytes, size) ? size : 0;
+    time_t now = time(NULL);
     transfer->size += (int64_t)size;
     if (transfer->size > transfer->max_bytes)
         return 0;
@@ -214,6 +268,39 @@ static bool set_certificates(CURL *easy, const struct fetch *fetch, struct fault
     return true;
 }
 
+/* Has a stream's request continue where the last one has ended, and take as long as it needs. */
+static void set_stream_options(CURL *easy, struct transfer *transfer)
+{
+    transfer->easy = easy;
+    curl_easy_setopt(easy, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)transfer->size);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT, 0L);
+    curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, STREAM_BUFFER_BYTES);
+    curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_tick);
+    curl_easy_setopt(easy, CURLOPT_XFERINFODATA, transfer);
+}
+
+static bool can_failure_pass(CURLcode code, long status)
+{
+    switch (code) {
+    case CURLE_HTTP_RETURNED_ERROR:
+        return status >= 500 || status == 429;
+    case CURLE_COULDNT_RESOLVE_HOST:
+    case CURLE_COULDNT_CONNECT:
+    case CURLE_SSL_CONNECT_ERROR:
+    case CURLE_OPERATION_TIMEDOUT:
+    case CURLE_PARTIAL_FILE:
+    case CURLE_GOT_NOTHING:
+    case CURLE_SEND_ERROR:
+    case CURLE_RECV_ERROR:
+    case CURLE_HTTP2:
+    case CURLE_HTTP2_STREAM:
+        return true;
+    default:
+        return false;
+    }
+}
+
 /* Downloads `url` into the transfer's file. Plain http is accepted only with `allows_http`. */
 static bool download_url(struct transfer *transfer, const char *url, bool allows_http,
                          struct fault *fault)
@@ -242,6 +329,8 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
     curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_bytes_received);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, transfer);
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, words);
+    if (transfer->stream)
+        set_stream_options(easy, transfer);
     if (!set_certificates(easy, transfer->fetch, fault)) {
         curl_easy_cleanup(easy);
         return false;
@@ -252,6 +341,10 @@ static bool download_url(struct transfer *transfer, const char *url, bool allows
         curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status) == CURLE_OK)
         snprintf(words, sizeof words, "the server answers with HTTP status %ld", status);
     curl_easy_cleanup(easy);
+    transfer->easy = NULL;
+    transfer->is_broken = can_failure_pass(code, status);
+    if (code == CURLE_RANGE_ERROR)
+        snprintf(words, sizeof words, "the server cannot continue a download");
     const char *cause = *words ? words : curl_easy_strerror(code);
     if (code != CURLE_UNSUPPORTED_PROTOCOL) /* curl's words name where a redirect has led */
         cause = transfer_name_failure(code, cause);
@@ -331,4 +424,110 @@ char *download_text(const struct fetch *fetch, const struct plan_info_source *so
         return text;
     free(text);
     return NULL;
+}
+
+/* --- streams --- */
+
+static bool is_on_this_host(const char *address)
+{
+    CURLU *url = curl_url();
+    char *host = NULL;
+    struct in_addr number;
+    const bool is_local =
+        url && curl_url_set(url, CURLUPART_URL, address, 0) == CURLUE_OK &&
+        curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK &&
+        (strcmp(host, "localhost") == 0 || strcmp(host, "[::1]") == 0 ||
+         (inet_pton(AF_INET, host, &number) == 1 && ntohl(number.s_addr) >> 24 == IN_LOOPBACKNET));
+    curl_free(host);
+    curl_url_cleanup(url);
+    return is_local;
+}
+
+/* Reads a stream's address and checksum. A file has no URL in `source`. */
+static bool read_stream_source(const char *address, const char *checksum,
+                               struct plan_info_source *source, bool *allows_http,
+                               struct fault *fault)
+{
+    const bool is_waived = checksum && strcmp(checksum, "none") == 0;
+    *source = (struct plan_info_source){.url = ""};
+    if ((strstr(address, "://") && !plan_info_parse_address(address, source, fault)) ||
+        (checksum && !is_waived && !plan_info_set_checksum(checksum, source, fault)))
+        return false;
+    *allows_http = is_waived || *source->kind || *source->list || is_on_this_host(source->url);
+    return *allows_http || strncasecmp(source->url, "http://", 7) != 0 ||
+           fault_set(fault, "without a checksum only https:// is trusted: pass --checksum with the "
+                            "provider's, or `--checksum none` to trust the network");
+}
+
+bool download_check_address(const char *address, const char *checksum, struct fault *fault)
+{
+    struct plan_info_source source;
+    bool allows_http;
+    return read_stream_source(address, checksum, &source, &allows_http, fault);
+}
+
+/* A checksum would show in the end that the file has changed. Without one, the server has to name
+ * its version. */
+static bool stream_url(struct transfer *transfer, const char *url, bool allows_http,
+                       struct fault *fault)
+{
+    char note[FAULT_MAX + 80];
+    for (int failures = 1;; failures++) {
+        const int64_t before = transfer->size;
+        if (download_url(transfer, url, allows_http, fault))
+            return true;
+        failures = transfer->size > before ? 1 : failures;
+        if (transfer->has_changed)
+            return fault_set(fault, "it is cut off, and the server has a different file now");
+        if (transfer->size == 0)
+            return false;
+        if (!transfer->is_broken || failures > RESUMES_MAX ||
+            !(*transfer->identity || transfer->hash))
+            return fault_within(fault, "it is cut off");
+        snprintf(note, sizeof note, "the download continues at %" PRId64 " MB: %s",
+                 transfer->size / MB, fault->text);
+        transfer->stream->say(note);
+        for (int second = 0; second < failures; second++)
+            if (poll(NULL, 0, TICK_MS) >= 0 && !pass_on(transfer, "", 0))
+                return false;
+    }
+}
+
+static bool stream_file(struct transfer *transfer, const char *path, struct fault *fault)
+{
+    static char piece[STREAM_BUFFER_BYTES];
+    struct stat about;
+    int OPENED fd = strcmp(path, "-") == 0 ? dup(STDIN_FILENO) : named_open_file(path);
+    if (fd < 0 || fstat(fd, &about) != 0)
+        return fault_set(fault, "%s", strerror(errno));
+    transfer->total = S_ISREG(about.st_mode) ? about.st_size : -1;
+    for (;;) {
+        const bool has_news = poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, TICK_MS) > 0;
+        const ssize_t size = has_news ? read(fd, piece, sizeof piece) : 0;
+        if (has_news && size == 0)
+            return true;
+        if (size < 0 && errno != EINTR && errno != EAGAIN)
+            return fault_set(fault, "%s", strerror(errno));
+        if (!pass_on(transfer, piece, size > 0 ? (size_t)size : 0))
+            return fault_set(fault, "it was not read to its end");
+    }
+}
+
+bool download_stream(const struct download_stream *stream, struct fault *fault)
+{
+    const struct fetch fetch = {
+        .ca_file = stream->ca_file, .is_operators_choice = true, .say = stream->say};
+    struct transfer transfer = {
+        .fetch = &fetch, .max_bytes = INT64_MAX, .stream = stream, .total = -1};
+    struct plan_info_source source;
+    bool allows_http;
+    const bool good =
+        read_stream_source(stream->address, stream->checksum, &source, &allows_http, fault) &&
+        download_listed_checksum(&fetch, &source, fault) &&
+        begin_checksum(&transfer, source.kind, fault) &&
+        (*source.url ? stream_url(&transfer, source.url, allows_http, fault)
+                     : stream_file(&transfer, stream->address, fault)) &&
+        verify_checksum(&transfer, source.checksum, fault);
+    EVP_MD_CTX_free(transfer.hash);
+    return good;
 }

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "node/base/disk.h"
+#include "node/binary/download.h"
 #include "node/binary/fetch.h"
 #include "node/binary/plan_info.h"
 
@@ -51,8 +52,6 @@ MUST_CHECK bool download_read_certificates(const struct fetch *fetch, char **tex
                                            struct fault *fault);
 
 /* --- unpack.c and layout.c --- */
-
-#define UNPACK_PATH_MAX 1024
 
 /* What lies in DRAFT_UNPACKED. */
 struct unpacked {

@@ -41,9 +41,7 @@ static bool set_archive_fault(const struct unpacking *unpacking, const char *wha
 
 /* --- names --- */
 
-/* Turns "./a//b/" and "/a/b" into "a/b"; "" is the folder itself. Returns false if the path has
- * ".." or is too long. */
-static bool normalize_entry_path(const char *name, char out[UNPACK_PATH_MAX])
+bool unpack_normalize_path(const char *name, char out[UNPACK_PATH_MAX])
 {
     size_t length = 0;
     *out = '\0';
@@ -169,7 +167,7 @@ static bool extract_hard_link(struct unpacking *unpacking, const char *path, con
                               struct fault *fault)
 {
     char whole[UNPACK_PATH_MAX];
-    const char *first = normalize_entry_path(name, whole) ? place_entry(unpacking, whole) : NULL;
+    const char *first = unpack_normalize_path(name, whole) ? place_entry(unpacking, whole) : NULL;
     if (!first || !json_is_null(json_object_get(unpacking->result.entries, first)) ||
         strcmp(first, path) == 0)
         return true;
@@ -185,7 +183,7 @@ static bool extract_archive_entry(struct unpacking *unpacking, struct archive_en
     char whole[UNPACK_PATH_MAX];
     const char *name = archive_entry_pathname(entry), *target = archive_entry_symlink(entry);
     mode_t type = archive_entry_filetype(entry);
-    if (!normalize_entry_path(name, whole))
+    if (!unpack_normalize_path(name, whole))
         return fault_set(fault, "it is refused: \"%.100s\" leads out of its folder",
                          name ? name : "a name that is not text");
     const char *path = place_entry(unpacking, whole);

@@ -60,9 +60,9 @@ static json_t *take_incident(json_t *rows, const json_t *event)
 /* A result of 0.8.0 has no duration of its own. */
 static json_t *take_work(json_t *rows, const json_t *result)
 {
-    static const char *const keys[] = {"began",    "lasted_ms", "missed",  "unseen_blocks",
-                                       "out_ms",   "target",    "outcome", "down_ms",
-                                       "asked_by", "reason",    nullptr};
+    static const char *const keys[] = {"began",    "lasted_ms", "missed",   "unseen_blocks",
+                                       "out_ms",   "target",    "outcome",  "down_ms",
+                                       "asked_by", "reason",    "snapshot", nullptr};
     const int64_t lasted_ms =
         events_read_time_ms(result, "time") - events_read_time_ms(result, "began");
     json_t *row = append_row(rows, "work", in_number(result, "work"));

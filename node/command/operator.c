@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "node/agent/desk.h"
 #include "node/base/packages.h"
 #include "node/command/control.h"
 #include "node/runtime/runtime.h"
@@ -19,6 +20,7 @@
 #include "node/command/dry_run.h"
 #include "node/command/patch.h"
 #include "node/command/receipt.h"
+#include "node/command/snapshot.h"
 #include "node/home/cosmovisor.h"
 
 #define EXPECTED_MAX_MS (INT64_C(30) * 86400 * 1000)
@@ -27,13 +29,17 @@
 #define MOVED_MS 60000 /* a time that is told again */
 #define CLOCK_AT 11    /* where the hour is in "2026-12-22T07:00:30Z" */
 #define REASON_MAX 199 /* bytes; the agent keeps as much */
+#define BUSY_MS 900000 /* for so long a snapshot waits for a step of the agent's to end */
+#define BUSY_AGAIN_MS 1000
+#define CHAIN_CONFIRMED 100 /* the exit status of check_snapshot() after a yes */
 
 struct wishes {
-    const char *reason, *to, *file, *checksum, *what;
+    const char *reason, *to, *file, *snapshot, *checksum, *what;
     int64_t expected_ms, timeout_ms; /* 0: not given */
     bool wait, force, until_boot, cancel, json;
     bool restore, end_maintenance, no_budget, now, stop, dry_run, yes;
     const char *choice;
+    bool is_chain_unseen; /* the agent has refused the snapshot for that */
 };
 
 /* --- options; every command takes some of them --- */
@@ -81,7 +87,11 @@ static const struct command_option options[] = {
     {"file", "FILE",
      "the binary for --to, an archive with it, or its URL; it is tried first, and stays in place only if the request is accepted",
      offsetof(struct wishes, file), take_filled, .only = REBOOT},
-    {"checksum", "SUM", "the checksum that --file must have, as sha256:HEX or a line of sha256sum",
+    {"snapshot", "URL",
+     "replace the node's data by this tar archive, plain or with lz4, zstd or gzip; also a file, or - for standard input. The node runs during "
+     "the download, and keeps its data until the new ones have passed their trial; --wait waits for that",
+     offsetof(struct wishes, snapshot), take_filled, .only = REBOOT},
+    {"checksum", "SUM", "the checksum that --file or --snapshot must have, as sha256:HEX or a line of sha256sum",
      offsetof(struct wishes, checksum), checksum_take_option, .only = REBOOT},
     {"expected", "TIME",
      "how long the node will be down; default agent.expected in the agent's settings",
@@ -94,11 +104,11 @@ static const struct command_option options[] = {
      "during a maintenance",
      offsetof(struct wishes, end_maintenance), .only = REBOOT | ROLLBACK},
     {"no-budget", NULL,
-     "keep the new version however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
+     "keep the new version or the snapshot however many blocks it misses, for a migration that is known to be long; the chain might jail the validator",
      offsetof(struct wishes, no_budget), .only = REBOOT},
     {"now", NULL,
      "restart the present version at once, without a turn and whatever its group says, even during a migration if there is a backup; the validator misses blocks. "
-     "With --to: patch it without a turn, unless `pause --force` would be refused",
+     "With --to or --snapshot: change it without a turn, unless `pause --force` would be refused",
      offsetof(struct wishes, now), .only = REBOOT},
     {"restore", NULL,
      "bring back the previous version and its data, even if the one on trial signs",
@@ -130,7 +140,8 @@ static const struct command_option options[] = {
      offsetof(struct wishes, force), .only = UNPAUSE},
     {"force", NULL,
      "install a version that seems to belong to the other side of an upgrade, or to change nothing, or a --file that fails its try; "
-     "stop a node that `check` says cannot start again; on DCL, take a turn shortly before an upgrade",
+     "stop a node that `check` says cannot start again; on DCL, take a turn shortly before an upgrade; "
+     "with --snapshot, say that the chain continues, if the node does not work and no witness shows that",
      offsetof(struct wishes, force), .only = REBOOT},
     {"for", "WHAT",
      "out: its turn has come, and the node can be down; back: the turn is over, and the "
@@ -287,23 +298,34 @@ static json_t *json_if(bool is_given)
     return is_given ? json_true() : NULL;
 }
 
+/* Returns the snapshot's address as the history can show it, or NULL without one. */
+static json_t *name_snapshot(const struct wishes *wishes)
+{
+    char name[REASON_MAX + 1];
+    if (!wishes->snapshot)
+        return NULL;
+    if (strcmp(wishes->snapshot, "-") == 0)
+        return json_string("standard input");
+    return json_text(text_shown(plan_info_redact_url(wishes->snapshot).text, name, sizeof name));
+}
+
 static json_t *request_of(const char *command, const struct wishes *wishes)
 {
     if (wishes->choice)
         return json_pack("{s:s, s:s}", "command", "signing-state", "choice", wishes->choice);
     return json_pack(
-        "{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "command",
+        "{s:s, s:s*, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "command",
         wishes->cancel ? "cancel" : command, "reason", wishes->reason, "to", wishes->to, "for",
         wishes->what, "expected_ms", wishes->expected_ms ? json_integer(wishes->expected_ms) : NULL,
         "wait", json_if(wishes->wait), "force", json_if(wishes->force), "until_boot",
         json_if(wishes->until_boot), "restore", json_if(wishes->restore), "end_maintenance",
         json_if(wishes->end_maintenance), "no_budget", json_if(wishes->no_budget), "now",
-        json_if(wishes->now), "stop", json_if(wishes->stop));
+        json_if(wishes->now), "stop", json_if(wishes->stop), "snapshot", name_snapshot(wishes));
 }
 
 static bool is_restart_at_once(uint32_t command, const struct wishes *wishes)
 {
-    return command == REBOOT && wishes->now && !wishes->to;
+    return command == REBOOT && wishes->now && !wishes->to && !wishes->snapshot;
 }
 
 static const char *missing(uint32_t command, const struct wishes *wishes)
@@ -312,12 +334,15 @@ static const char *missing(uint32_t command, const struct wishes *wishes)
         return "--reason is missing; say in a few words why you take the node down";
     if (wishes->cancel &&
         (wishes->to || wishes->wait || wishes->expected_ms || wishes->end_maintenance ||
-         wishes->no_budget || wishes->now || wishes->dry_run || wishes->reason))
+         wishes->no_budget || wishes->now || wishes->dry_run || wishes->reason ||
+         wishes->snapshot))
         return "--cancel takes no other option: it cancels the restart that was requested before";
+    if (wishes->snapshot && (wishes->to || wishes->file))
+        return "--snapshot replaces only the data, so it takes neither --to nor --file: change one thing at a time";
     if (wishes->file && !wishes->to)
         return "--file needs --to with a name for that version, such as --to v2";
-    if (wishes->checksum && !wishes->file)
-        return "--checksum needs --file: it is the checksum of that file";
+    if (wishes->checksum && !wishes->file && !wishes->snapshot)
+        return "--checksum needs --file or --snapshot: it is the checksum of that file";
     if (is_restart_at_once(command, wishes) && wishes->end_maintenance)
         return "--now ends a maintenance only with --to: `stagger unpause` starts the node as it is";
     if (wishes->timeout_ms && !wishes->wait && command != WAIT)
@@ -338,13 +363,24 @@ static void await_packages(void)
         zclock_sleep(PACKAGES_MS);
 }
 
+static void note_refusal(void *owner, const json_t *refusal)
+{
+    ((struct wishes *)owner)->is_chain_unseen =
+        events_has_text(refusal, "code", SNAPSHOT_CHAIN_UNSEEN_CODE);
+}
+
 /* Asks the agent what it would do. Returns the exit status, after printing a refusal. Before a real
- * request, it waits for a silent agent as that request does. */
+ * request, it waits for a silent agent as that request does, and with a snapshot also for the end of
+ * a step. */
 static int ask_for_dry_run(const struct command_call *call, json_t **answer)
 {
     const struct wishes *wishes = call->wishes;
     const int64_t request_ms = wishes->timeout_ms > 0 ? wishes->timeout_ms : CONTROL_SILENCE_MS;
+    bool is_busy = false;
     const struct control_talk talk = {.command = call->command->name,
+                                      .is_asking = wishes->snapshot ? &is_busy : NULL,
+                                      .owner = call->wishes,
+                                      .failure = note_refusal,
                                       .settings = call->settings,
                                       .json = wishes->json,
                                       .silence_ms = wishes->dry_run ? 0 : request_ms,
@@ -358,7 +394,19 @@ static int ask_for_dry_run(const struct command_call *call, json_t **answer)
         json_set(request, "preliminary", json_true());
     if (wishes->file)
         json_set(request, "brings_file", json_true());
-    return (int)control_talk(&talk, request);
+    const int64_t until_ms = zclock_mono() + BUSY_MS;
+    int status = (int)control_talk(&talk, json_incref(request));
+    if (is_busy)
+        stderr_say(talk.command, "note: waiting, since the agent is stopping or starting the node");
+    while (is_busy && zclock_mono() < until_ms) {
+        zclock_sleep(BUSY_AGAIN_MS);
+        is_busy = false;
+        status = (int)control_talk(&talk, json_incref(request));
+    }
+    if (is_busy)
+        stderr_say(talk.command, "the agent is still at work on the node; try again later");
+    json_decref(request);
+    return status;
 }
 
 static int print_dry_run(const struct command_call *call)
@@ -379,6 +427,8 @@ static int print_dry_run(const struct command_call *call)
             cosmovisor_binary(&tree, wishes->to, path, NULL))
             own.loss = DRY_RUN_REPLACES;
     }
+    if (wishes->snapshot)
+        own.unchecked[0] = "the snapshot, and the room for it: a dry run does not fetch it";
     if (answer && wishes->json)
         dry_run_print_json(&own, answer);
     else if (answer)
@@ -387,8 +437,8 @@ static int print_dry_run(const struct command_call *call)
     return status;
 }
 
-/* Prints what a rollback would lose, and asks a person before data are replaced. Returns the exit status. */
-static int announce_rollback(struct command_call *call)
+/* Prints what a rollback or a snapshot would lose, and asks a person before a backup replaces the data. Returns the exit status. */
+static int announce_losses(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
     json_t *answer = NULL;
@@ -454,6 +504,7 @@ static int say(struct command_call *call)
     struct teller teller = {.command = command->name,
                             .receipt = {.request = wishes->cancel ? "cancel" : command->name,
                                         .target = wishes->to,
+                                        .loads = wishes->snapshot != NULL,
                                         .restores = wishes->restore},
                             .turn = turn || wishes->wait,
                             .waits = wishes->wait || command->bit == WAIT};
@@ -465,7 +516,8 @@ static int say(struct command_call *call)
         .names = !wishes->json,
         .awaits_reading =
             (command->bit & (PAUSE | REBOOT)) != 0 && !is_restart_at_once(command->bit, wishes),
-        .only_restarts = command->bit == REBOOT && !wishes->to && !wishes->cancel,
+        .only_restarts = 
+            command->bit == REBOOT && !wishes->to && !wishes->snapshot && !wishes->cancel,
         .is_provisional = boots,
         .before = &teller.receipt.before,
         .owner = &teller,
@@ -478,10 +530,10 @@ static int say(struct command_call *call)
         return command_fail(call, COMMAND_USAGE, "%s", wrong);
     if (wishes->dry_run)
         return print_dry_run(call);
-    int announced = command->bit == ROLLBACK ? announce_rollback(call) : COMMAND_DONE;
+    int announced = command->bit == ROLLBACK ? announce_losses(call) : COMMAND_DONE;
     if (command->bit == UNPAUSE)
         announced = confirm_unchecked_start(call);
-    if (wishes->file)
+    if (wishes->file || wishes->snapshot)
         announced = place_file(call);
     if (announced != COMMAND_DONE) {
         (void)patch_settle(false);
@@ -522,10 +574,58 @@ static int stage_patch(struct command_call *call)
                                                          wishes->dry_run, wishes->force});
 }
 
+static int check_snapshot(struct command_call *call)
+{
+    struct wishes *wishes = call->wishes;
+    int status = command_settle_rights(call) ? announce_losses(call) : COMMAND_USAGE;
+    if (!wishes->is_chain_unseen || !prompt_has_terminal())
+        return status;
+    print_line(stdout, "Does the chain continue? Only then can the snapshot be loaded.");
+    if (!prompt_ask_to_continue())
+        return status;
+    wishes->force = true;
+    status = announce_losses(call);
+    if (status == COMMAND_DONE)
+        _exit(CHAIN_CONFIRMED);
+    return status;
+}
+
+static struct snapshot_order make_snapshot_order(const struct wishes *wishes)
+{
+    return (struct snapshot_order){wishes->snapshot, wishes->checksum, wishes->json};
+}
+
+static int stage_snapshot(struct command_call *call)
+{
+    const struct snapshot_order order = make_snapshot_order(call->wishes);
+    return snapshot_stage_order(call, &order);
+}
+
+/* Fetches the snapshot, unless the request would be refused anyway. A dry run fetches nothing. */
+static int prepare_snapshot(struct command_call *call)
+{
+    struct wishes *wishes = call->wishes;
+    const struct snapshot_order order = make_snapshot_order(wishes);
+    if (!snapshot_check_order(&order, &call->fault))
+        return COMMAND_USAGE;
+    if (wishes->dry_run)
+        return COMMAND_DONE;
+    const int status = patch_run_in_child(call, check_snapshot);
+    wishes->force |= status == CHAIN_CONFIRMED;
+    if (status != COMMAND_DONE && status != CHAIN_CONFIRMED)
+        return status;
+    if (!place_home(call->settings))
+        return command_fail(call, COMMAND_USAGE,
+                            "--snapshot: process.home is not set; pass the agent's --config");
+    return patch_stage(call, stage_snapshot);
+}
+
 /* Stages and tries the binary of --file, unless the request would be refused anyway. A dry run takes the same way. */
 static int prepare_file(struct command_call *call)
 {
     const struct wishes *wishes = call->wishes;
+    if (wishes->snapshot && !missing(REBOOT, wishes))
+        return prepare_snapshot(call);
     if (!wishes->file || missing(REBOOT, wishes))
         return COMMAND_DONE;
     if (runtime_driver(call->settings)->takes_image)
@@ -597,7 +697,8 @@ const struct command command_reboot = {
     "set during that time. The agent first checks the target, if the driver can. Until the turn\n"
     "starts, `stagger cancel` cancels the request. A node that is not a validator waits only for\n"
     "its group, maintenance hours and alerts. A node that should sign and does not, or whose chain\n"
-    "has halted, is restarted at once if its group allows that. Exit status 2: refused.",
+    "has halted, is restarted at once if its group allows that. With --snapshot, the turn replaces\n"
+    "the node's data, and keeps its signing state. Exit status 2: refused.",
     say, &input, .bit = REBOOT};
 
 const struct command command_rollback = {

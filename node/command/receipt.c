@@ -45,7 +45,10 @@ static void print_restart(const char *target, const char *outcome)
 
 static void print_reboot(const struct receipt *receipt, const json_t *answer)
 {
-    print_restart(receipt->target, describe_progress(answer));
+    if (receipt->loads)
+        print_line(stdout, "the load of the snapshot %s", describe_progress(answer));
+    else
+        print_restart(receipt->target, describe_progress(answer));
 }
 
 static void print_rollback(const struct receipt *receipt, const json_t *answer)

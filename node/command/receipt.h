@@ -9,6 +9,7 @@
 struct receipt {
     const char *request; /* what the agent was asked for: `reboot --cancel` asks for "cancel" */
     const char *target;  /* of --to, or NULL */
+    bool loads;          /* a snapshot */
     bool restores;       /* --restore was given */
     json_t *before;      /* as `status --json` has it */
 };

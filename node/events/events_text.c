@@ -79,13 +79,18 @@ const char *events_get_quote(const json_t *event)
 
 struct events_text events_describe_work(const json_t *event)
 {
-    static const struct wording kinds[] = {
-        {"restart", "a restart"},         {"patch", "a patch"},   {"rollback", "a rollback"},
-        {"maintenance", "a maintenance"}, {"upgrade", "upgrade"}, {0}};
+    static const struct wording kinds[] = {{"restart", "a restart"},
+                                           {"patch", "a patch"},
+                                           {"rollback", "a rollback"},
+                                           {"maintenance", "a maintenance"},
+                                           {"upgrade", "upgrade"},
+                                           {"snapshot", "a snapshot"},
+                                           {0}};
     struct events_text out = {""};
     append(&out, "%s", find_words(kinds, in_text(event, "kind")));
     append_if_any(&out, events_has_text(event, "kind", "upgrade") ? " " : " to ",
                   in_text(event, "target"));
+    append_if_any(&out, " from ", in_text(event, "snapshot"));
     if (in_bool(event, "without_turn"))
         append(&out, " (without a turn)");
     return out;
@@ -167,8 +172,8 @@ struct events_text events_describe_row(const json_t *row)
         append_cause(&out, row);
         return out;
     }
-    json_auto_t *work =
-        json_pack("{s:s, s:s}", "kind", in_text(row, "cause"), "target", in_text(row, "target"));
+    json_auto_t *work = json_pack("{s:s, s:s, s:s}", "kind", in_text(row, "cause"), "target",
+                                  in_text(row, "target"), "snapshot", in_text(row, "snapshot"));
     append(&out, "%s", events_describe_work(work).text);
     append_if_any(&out, ": ", in_text(row, "outcome"));
     return out;
@@ -224,7 +229,17 @@ static void describe_step(const json_t *event, struct events_text *out)
                                               {"put-data", "the data cannot be put in place"},
                                               {"write-setting", "a setting cannot be written"},
                                               {0}};
+    static const struct wording of_snapshot[] = {{"install", "putting the snapshot in place"},
+                                                 {"restore", "restoring the previous data"},
+                                                 {"trial", "the snapshot has failed its trial"},
+                                                 {0}};
     const char *step = in_text(event, "step"), *version = in_text(event, "node_version");
+    const bool has_own_words = events_has_text(event, "kind", "snapshot") &&
+                               in_bool(event, "failed") == (strcmp(step, "trial") == 0);
+    if (has_own_words && find_words(of_snapshot, step) != step) {
+        append(out, "%s", find_words(of_snapshot, step));
+        return;
+    }
     if (in_bool(event, "failed")) {
         append(out, "%s", find_words(failures, step));
         return;
@@ -360,6 +375,11 @@ static void describe_upgrade(const json_t *event, struct events_text *out)
     append_if_any(out, ": ", in_text(event, "text"));
 }
 
+static void describe_freed(const json_t *event, struct events_text *out)
+{
+    append(out, "%s", in_text(event, "text"));
+}
+
 struct events_text events_describe(const json_t *event)
 {
     static const struct {
@@ -370,7 +390,8 @@ struct events_text events_describe(const json_t *event)
                  {"problem", describe_problem},   {"agent", describe_agent},
                  {"node", describe_node},         {"missed", describe_missed},
                  {"unseen", describe_unseen},     {"signed", describe_signed},
-                 {"incident", describe_incident}, {"upgrade", describe_upgrade}};
+                 {"incident", describe_incident}, {"upgrade", describe_upgrade},
+                 {"freed", describe_freed}};
     struct events_text out = {""};
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (events_has_text(event, "type", types[i].type))

@@ -8,6 +8,7 @@
 #include "node/backup/fingerprint.h"
 #include "node/guard/evidence.h"
 #include "node/guard/guard.h"
+#include "node/guard/snapshot.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "proto/base/text.h"
@@ -53,6 +54,7 @@ struct life_sight guard_gather_life_sight(const struct agent *agent)
     if (runtime_traits(agent->runtime)->takes_image && !sight.is_previous_installed)
         sight.content = fingerprint_image(agent); /* that shows even before the container runs */
     sight.is_reboot = turn->errand == ERRAND_REBOOT;
+    sight.loads_snapshot = guard_wants_snapshot(agent);
     sight.has_turn_failed = turn->failed;
     sight.is_turn_offline = turn->state == COORD_OFFLINE;
     sight.is_in_maintenance = agent_is_in_maintenance(agent);
@@ -259,17 +261,19 @@ static void account_for_change(struct agent *agent, enum life_event event)
 
 /* --- events --- */
 
-/* Notes what the event, which the record has taken in the stage `before`, says about its version. A
+/* Notes what the event, which has changed the record from `earlier`, says about its version. A
  * version whose signer is away has not failed. */
 static void note_outcome(struct agent *agent, const struct life_sight *sight, enum life_event event,
-                         enum life_stage before)
+                         const struct life *earlier)
 {
     struct trial_record *record = &agent->guard.trial.record;
     const struct life *life = &agent->owner.life;
+    const enum life_stage before = earlier->stage;
+    const bool was_of_data = earlier->subject == LIFE_OF_DATA;
     bool has_run = before == LIFE_ON_TRIAL || life_takes_way_back(event);
     bool is_given_up = life->stage == LIFE_RETURNING && (has_run || before != LIFE_RETURNING);
-    bool is_other = has_run && life_has_other_version(life, sight);
-    if (is_given_up && is_other)
+    bool is_other = has_run && !was_of_data && life_has_other_version(life, sight);
+    if (is_given_up && (is_other || was_of_data))
         record->given_up_at = record->counted;
     if (is_given_up || event == LIFE_PASSES)
         update_failed_versions(record, life->version,
@@ -318,8 +322,12 @@ void guard_take_event(struct agent *agent, const struct life_sight *sight, enum 
     if (event == LIFE_INSTALL && agent->core.memory.attempts == 0)
         guard_note_genesis(agent);
     life_take_event(life, sight, event);
-    note_outcome(agent, sight, event, before.stage);
-    if (event == LIFE_INSTALL && *life->version && strcmp(life->version, before.version) != 0)
+    note_outcome(agent, sight, event, &before);
+    const bool loads = life->subject == LIFE_OF_DATA && before.subject != LIFE_OF_DATA;
+    if (loads)
+        guard_note_replaced_data(agent);
+    if (loads ||
+        (event == LIFE_INSTALL && *life->version && strcmp(life->version, before.version) != 0))
         trial->record.has_signed_last = false;
     bool is_new =
         life->stage != before.stage || event == LIFE_INSTALL || life_takes_way_back(event);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "node/guard/evidence.h"
+#include "node/guard/snapshot.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
@@ -28,6 +29,7 @@ static bool is_plan_past(const struct agent *agent, const struct height_plan *pl
     const struct life *life = &agent->owner.life;
     struct cosmovisor tree;
     if (vitals_get_height(&agent->vitals) > plan->height ||
+        guard_is_behind_replaced_data(agent, plan->height) ||
         place_signed_height(place_home(agent->settings)) > plan->height ||
         (life->is_upgraded && life->upgrade.height >= plan->height))
         return true;

@@ -8,6 +8,7 @@
 #include "node/guard/witness.h"
 #include "node/guard/last_words.h"
 #include "node/guard/refresh.h"
+#include "node/guard/snapshot.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/home/upgrade_info.h"
@@ -62,7 +63,8 @@ bool guard_has_previous_version(const struct agent *agent)
 
 bool guard_can_roll_back(const struct agent *agent)
 {
-    return guard_has_previous_version(agent) && !guard_has_reached_upgrade(agent);
+    return guard_has_previous_version(agent) &&
+           (agent->owner.life.subject == LIFE_OF_DATA || !guard_has_reached_upgrade(agent));
 }
 
 /* --- the record --- */
@@ -145,6 +147,8 @@ static void track_upgrade_height(struct agent *agent)
     uint64_t unseen = find_unseen_upgrade(agent);
     if (unseen > 0)
         planned = unseen;
+    if (guard_is_behind_replaced_data(agent, planned))
+        planned = 0;
     bool is_only_restart = agent->owner.life.stage == LIFE_ON_TRIAL &&
                            agent->node.step == STEP_NONE && !agent->owner.life.has_switched &&
                            agent->runtime && !has_other_version(agent) &&
@@ -218,7 +222,7 @@ static void look_for_upgrade(struct agent *agent)
         .head = vitals_find_head(&agent->vitals),
         .switching = life->stage == LIFE_FINAL ? life->upgrade.height : 0,
         .signalled = agent_find_signalled_height(agent),
-        .asked = asked.height,
+        .asked = guard_is_behind_replaced_data(agent, asked.height) ? 0 : asked.height,
         .early_blocks = lag > EARLY_BLOCKS ? lag : EARLY_BLOCKS,
         .is_asked_installed = asked.height > agent->owner.requests.era &&
                               cosmovisor_find(&tree, agent->settings, NULL) &&
@@ -354,8 +358,10 @@ static void record_failure_reason(struct agent *agent, enum verdict verdict)
 /* Returns whether the turn's installation or start can be given up for the previous version. */
 static bool can_step_be_undone(const struct agent *agent)
 {
-    return agent->core.memory.step == STEP_REINIT ? *agent->owner.life.version != '\0'
-                                                  : guard_can_roll_back(agent);
+    const struct life *life = &agent->owner.life;
+    return agent->core.memory.step == STEP_REINIT && life->subject == LIFE_OF_VERSION
+               ? *life->version != '\0'
+               : guard_can_roll_back(agent);
 }
 
 /* Returns the budget's verdict on the step in progress, if a rollback could take its place. */
@@ -399,13 +405,15 @@ static enum verdict judge_version(struct agent *agent, const struct verdict_sigh
 }
 
 /* Returns a sentence if the new version is of no use however well it follows the chain, or NULL. */
-static const char *find_defect(struct agent *agent, int64_t limit_ms)
+static const char *find_defect(struct agent *agent, int64_t limit_ms, char text[FAULT_MAX])
 {
     int64_t cut_ms = agent->node.unlinked_ms;
     int64_t patience_ms = limit_ms < UNLINKED_MS ? limit_ms : UNLINKED_MS;
     if (cut_ms != 0 && stall_measure_awake_ms(cut_ms) >= patience_ms)
         return "with it, this sentry had no connection to its validator";
-    return guard_find_ignored_install(agent, agent->owner.life.version);
+    return agent->owner.life.subject == LIFE_OF_DATA
+               ? guard_find_snapshot_defect(agent, text)
+               : guard_find_ignored_install(agent, agent->owner.life.version);
 }
 
 /* Adds to the node's state how its version's trial stands. */
@@ -420,7 +428,8 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
                                       life_runs_own_version(life, agent->owner.requests.era));
     if (!agent->runtime || !guard_is_on_trial(agent))
         return;
-    node->final = guard_has_reached_upgrade(agent) || agent->owner.life.has_switched;
+    node->final = life->subject == LIFE_OF_VERSION &&
+                  (guard_has_reached_upgrade(agent) || life->has_switched);
     node->young = node->unproven = true;
     if (agent_is_in_maintenance(agent) || guard_is_at_upgrade(agent) ||
         guard_awaits_signing_choice(agent) || guard_awaits_key_release(agent) ||
@@ -443,7 +452,8 @@ static void add_trial_state(struct agent *agent, struct coord_node *node)
             record_failure_reason(agent, VERDICT_OVER_BUDGET);
         return;
     }
-    const char *defect = has_other_version(agent) ? find_defect(agent, sight.limit_ms) : NULL;
+    char text[FAULT_MAX];
+    const char *defect = has_other_version(agent) ? find_defect(agent, sight.limit_ms, text) : NULL;
     if (defect) {
         node->stalled = node->overdue = true;
         last_words_set_failure(agent, defect, NULL);

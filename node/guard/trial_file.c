@@ -107,6 +107,8 @@ static void parse_life(const json_t *kept, struct life *life)
     for (enum life_stage stage = LIFE_PROVEN; stage < LIFE_STAGE_COUNT; stage++)
         if (strcmp(in_text(kept, "stage"), stages[stage]) == 0)
             life->stage = stage;
+    if (life_keeps_previous(life) && strcmp(in_text(kept, "subject"), "data") == 0)
+        life->subject = LIFE_OF_DATA;
     text_fit(life->version, sizeof life->version, "%s", in_text(kept, "target"));
     parse_way_back(json_object_get(kept, "way_back"), &life->way_back);
     parse_seen(json_object_get(kept, "seen"), &life->seen);
@@ -140,6 +142,7 @@ static void parse_trial_record(const json_t *kept, struct trial_record *record)
         .is_failure_past = in_bool(kept, "failure_past"),
         .last_height = (uint64_t)in_number(kept, "upgrade_height"),
         .was_upgrade_due = in_bool(kept, "upgrade_due"),
+        .replaced_height = (uint64_t)in_number(kept, "replaced_height"),
         .genesis_chain = in_fingerprint(kept, "genesis_chain"),
         .switched_to = in_fingerprint(kept, "switched_to")};
     for (size_t i = 0; i < GUARD_FAILED_MAX; i++)
@@ -156,7 +159,7 @@ static json_t *build_trial_json(const struct agent *agent)
     json_t *failed = json_array();
     for (size_t i = 0; i < GUARD_FAILED_MAX && *record->failed[i]; i++)
         json_array_append_new(failed, json_text(record->failed[i]));
-    return json_pack(
+    json_t *kept = json_pack(
         "{s:i, s:s, s:o, s:o?, s:o, s:i, s:b, s:o, s:I, s:I, s:I, s:i, s:b, s:b, s:o, "
         "s:o, s:I, s:b,"
         " s:i, s:o, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:I}",
@@ -178,6 +181,11 @@ static json_t *build_trial_json(const struct agent *agent)
         build_seen_json(&life->seen), "replaced_content", json_fingerprint(life->replaced_content),
         "genesis_chain", json_fingerprint(record->genesis_chain), "block_ms",
         (json_int_t)record->block_ms);
+    if (life->subject == LIFE_OF_DATA) {
+        json_set(kept, "subject", json_string("data"));
+        json_set(kept, "replaced_height", json_number(record->replaced_height));
+    }
+    return kept;
 }
 
 enum life_stage stored_read_life_stage(const char *dir)

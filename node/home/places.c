@@ -80,6 +80,7 @@ const char *const place_links[] = {"application.db", "blockstore.db", "state.db"
 static const char *const linked[] = {"data-application.db", "data-blockstore.db", "data-state.db",
                                      "data-tx_index.db",    "data-cs.wal",        "data-wasm"};
 #define LINKS (sizeof linked / sizeof *linked)
+static_assert(FOLDERS == PLACES_OF_CONTRACTS, "they come first");
 static_assert(FOLDERS + 2 + LINKS == PLACES_OUTSIDE, "and db_dir, and wal_file");
 
 /* Sets out->path to the target of the link HOME/data/NAME, where out->name is "data-NAME". Returns

@@ -38,6 +38,7 @@ struct place_outside {
     const char *only[3]; /* patterns of what belongs to it there; only[0] NULL: everything */
 };
 #define PLACES_OUTSIDE 11
+#define PLACES_OF_CONTRACTS 3 /* the first ones, which are folders of the home */
 
 /* The entries of HOME/data that operators move to a different disk and link to: parts of the state,
  * and snapshots. */

@@ -109,6 +109,11 @@ static void describe_install(const struct runtime *runtime, const struct runtime
 static void describe_change(const struct runtime *runtime, const struct described_step *step,
                             json_t *list)
 {
+    if (step->swaps_data) {
+        describe_action(list, "swap", "rename the %s into place; the signing state stays",
+                        step->job.step == STEP_RESTORE ? "previous data" : "snapshot");
+        return;
+    }
     if (*step->restores)
         describe_action(list, "restore", "put back %s; the signing state stays", step->restores);
     if (step->backs_up)

@@ -9,6 +9,7 @@
 
 struct described_step {
     struct runtime_job job; /* STEP_NONE: the export of an upgrade with a halt */
+    bool swaps_data;        /* with a snapshot, and installs nothing */
     bool backs_up;
     const char *restores; /* the name of a backup, or "" */
 };

@@ -90,9 +90,16 @@ const char *runtime_get_backup_name(const struct runtime *runtime)
     return runtime->rollback ? runtime->rollback->name : "";
 }
 
+/* Returns whether a snapshot is on trial, or is given up. The data that it has replaced are its
+ * backup. */
+static bool is_change_of_data(const struct runtime *runtime)
+{
+    return runtime->rollback && runtime->config.facts->life->subject == LIFE_OF_DATA;
+}
+
 bool runtime_has_backup(const struct runtime *runtime)
 {
-    return *runtime_get_backup_name(runtime) != '\0';
+    return *runtime_get_backup_name(runtime) != '\0' || is_change_of_data(runtime);
 }
 
 bool rollback_has_settings(const struct rollback *rollback)
@@ -544,6 +551,48 @@ static void on_restored(void *owner, bool ok, const char *text)
     back_up_then_continue(rollback);
 }
 
+/* --- a snapshot --- */
+
+static bool must_swap_data(const struct rollback *rollback)
+{
+    const enum coord_step_kind step = rollback->job->step;
+    return is_change_of_data(rollback->runtime) && (step == STEP_REINIT || step == STEP_RESTORE);
+}
+
+/* The version stays, so the driver installs nothing, and runs no command that would. */
+static void on_data_swapped(void *owner, bool ok, const char *text)
+{
+    struct rollback *rollback = owner;
+    struct runtime *runtime = rollback->runtime;
+    const bool returns = rollback->config->facts->life->stage == LIFE_RETURNING;
+    if (!ok) {
+        runtime_ended(runtime, false, "%s: %s",
+                      returns ? "the previous data cannot return" : "the snapshot cannot be loaded",
+                      text);
+    } else if (!returns) {
+        runtime_ended(runtime, true, "the snapshot is in place");
+    } else {
+        append_to_summary(rollback, "", "the previous data are back");
+        runtime->job.only_starts = runtime->job.step == STEP_RESTORE;
+        runtime->job.previous = "";
+        back_up_then_continue(rollback);
+    }
+}
+
+static void swap_data_then_continue(struct rollback *rollback)
+{
+    const struct runtime_facts *facts = rollback->config->facts;
+    const bool returns = facts->life->stage == LIFE_RETURNING;
+    struct backup_run_config config = describe_run(rollback, on_data_swapped);
+    struct fault fault;
+    config.keeps_wal = facts->keeps_wal;
+    config.node.height = facts->shown;
+    rollback->is_copying = false;
+    if (!backup_run(&rollback->run, &config,
+                    returns ? BACKUP_RETURN_FROM_SNAPSHOT : BACKUP_LOAD_SNAPSHOT, NULL, &fault))
+        on_data_swapped(rollback, false, fault.text);
+}
+
 /* Starts restoring the previous version's files on a thread if the step needs that, and otherwise
  * goes on to back_up_then_continue(). */
 static void restore_then_continue(struct rollback *rollback)
@@ -551,6 +600,10 @@ static void restore_then_continue(struct rollback *rollback)
     const struct runtime_job *job = rollback->job;
     struct backup_run_config config = describe_run(rollback, on_restored);
     struct fault fault;
+    if (must_swap_data(rollback)) {
+        swap_data_then_continue(rollback);
+        return;
+    }
     if (!must_restore(rollback)) {
         if (rollback->returns)
             runtime_save_files_back(rollback->runtime, true);
@@ -593,7 +646,7 @@ static bool has_to_stop_first(const struct rollback *rollback, bool is_first_ste
         runs = health != RUNTIME_DOWN && get_home(rollback) &&
                (is_first_step || node_progress_has_locked_databases(get_home(rollback))) &&
                !settings_bool(rollback->config->settings, SETTING_COMMAND_REBOOTS_HOST);
-    return runs && (must_restore(rollback) || must_back_up(rollback));
+    return runs && (must_swap_data(rollback) || must_restore(rollback) || must_back_up(rollback));
 }
 
 /* Returns whether the stop before an installation has found no node, at which many commands

@@ -6,6 +6,7 @@
  *     REINIT of a different version         settings and data are copied --> driver
  *     START that has gone well              older backups are removed
  *     RESTORE                               driver stops the node --> all three return as one change (restore.h) --> driver
+ *     REINIT or RESTORE of a snapshot       the data are swapped (snapshot_store.h); the driver only stops and starts
  *
  * This needs the node's home. If the data cannot be copied, nothing is installed; if they cannot be
  * put back, nothing is started. The backup's name is noted for the agent that continues after a

@@ -215,6 +215,8 @@ struct trial_record {
     bool was_upgrade_due; /* its plan still stood at that height, or the node has halted there */
     uint64_t switched_to; /* a hash of the version's name that the latest switch has installed */
     uint64_t genesis_chain; /* a hash of the genesis' chain id before the installation, or 0 */
+    uint64_t
+        replaced_height; /* the latest block or vote of the data that a snapshot has replaced */
     char failed[GUARD_FAILED_MAX][RUNTIME_TARGET_MAX]; /* versions, the latest first */
 };
 

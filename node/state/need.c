@@ -64,9 +64,8 @@ static bool does_witness_rest_at(const struct vitals *vitals, uint64_t head)
            vitals->facts.feed.seen_ms != 0;
 }
 
-/* Returns whether the blocks that the agent has read show the chain as it is now. A node that answers
- * in time and takes new blocks needs no right clock on this host for that. */
-static bool are_blocks_present(const struct agent *agent)
+/* A node that answers in time and takes new blocks needs no right clock on this host for that. */
+bool agent_are_blocks_present(const struct agent *agent)
 {
     const struct vitals *vitals = &agent->vitals;
     if (!agent_is_ready(agent))
@@ -175,7 +174,7 @@ bool agent_is_need_unknown(const struct agent *agent)
         .is_upgrading =
             agent_node_or_chain_is_upgrading(agent) || agent->node.halted || *agent->node.missed,
         .has_exited = has_node_exited(vitals),
-        .are_blocks_present = are_blocks_present(agent),
+        .are_blocks_present = agent_are_blocks_present(agent),
         .state = judge_signing_state(vitals),
         .is_out_of_set = is_validator_out(agent),
         .is_closed = is_node_closed(agent),

@@ -8,4 +8,7 @@
  * then counts as needed now. */
 bool agent_is_need_unknown(const struct agent *agent);
 
+/* Returns whether the blocks that the agent has read show the chain as it is now. */
+bool agent_are_blocks_present(const struct agent *agent);
+
 #endif

@@ -17,7 +17,7 @@ static_assert(REQUEST_VERSION_MAX == RUNTIME_TARGET_MAX, "a request holds any ve
 
 static const char *const owners[REQUEST_OWNER_COUNT] = {"operator", "plan", "services",
                                                         "agreed-height", "signing-state"};
-static const char *const kinds[REQUEST_KIND_COUNT] = {"restart", "install", "return"};
+static const char *const kinds[REQUEST_KIND_COUNT] = {"restart", "install", "return", "load"};
 static const char *const stages[REQUEST_STAGE_COUNT] = {
     "waiting", "carried-out", "done", "failed", "cancelled", "replaced", "outdated"};
 

@@ -28,6 +28,7 @@
 #include "coord/arming.h"
 #include "coord/change.h"
 #include "coord/owner.h"
+#include "coord/snapshot.h"
 #include "coord/stop.h"
 #include "coord/vitals_read.h"
 #include "node/backup/held_room.h"
@@ -237,6 +238,19 @@ struct held_room {
     struct room_advice advice;
 };
 
+/* What the agent knows of a snapshot's folders and its request (agent/snapshot.h). */
+struct node_snapshot {
+    bool is_being_requested;     /* the core is getting it, and the requests lack it so far */
+    struct stop_verdict verdict; /* on its stop */
+    enum snapshot_stage stage;   /* at the latest look; it stays during the removal */
+    int64_t looked_ms;
+    struct backup_run *removal;
+    int lock; /* during the removal */
+    /* These are of the latest removal. */
+    struct room_advice room;
+    struct fault failure;
+};
+
 /* The restart for an announced height that needs no turn (agent/arming.h). All zero: none is due. */
 struct node_arming {
     uint64_t height;
@@ -248,6 +262,7 @@ struct node_arming {
 struct agent_node {
     struct node_arming arming;
     struct held_room held_room;
+    struct node_snapshot snapshot;
     struct start_findings findings;
     struct wake *decision; /* for agent_decide() */
     struct node_restart restart;

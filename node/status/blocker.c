@@ -399,6 +399,21 @@ static struct agent_reason explain_wait_between_turns(const struct agent *agent,
                : explain_core_refusal(agent, reason);
 }
 
+static struct agent_reason explain_snapshot_wait(enum stop_obstacle obstacle)
+{
+    if (obstacle == STOP_NEEDED_NOW)
+        return reason_format("votes-needed", true,
+                             "the snapshot waits until a new block has over two thirds of the "
+                             "voting power without this validator, as it lacks its votes");
+    if (obstacle == STOP_CHAIN_HALTED)
+        return reason_format("chain-halted", true,
+                             "the snapshot waits, since the chain has halted, and might need the "
+                             "votes in the present data");
+    return reason_format("chain-unseen", true,
+                         "the snapshot waits, since this node does not work, and no witness shows "
+                         "that the chain continues");
+}
+
 /* --- the entry point --- */
 
 static struct agent_reason find_blocker_besides_group(const struct agent *agent,
@@ -442,6 +457,8 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
                  "the node could not be started again before you know who signs with its key");
         return why;
     }
+    if (agent->node.snapshot.verdict.answer != STOP_GO)
+        return explain_snapshot_wait(agent->node.snapshot.verdict.obstacle);
     const struct start_findings *found = &agent->node.findings;
     if (found->holds_turn) {
         struct agent_reason why =

@@ -50,7 +50,7 @@ static bool is_turn_refused(const struct agent *agent, const struct validator_st
            has_code(why, open_reason_code(OPEN_TOO_HEAVY));
 }
 
-/* Returns "rollback", "restart" or "maintenance" while one is requested or done, or else NULL. */
+/* Returns "rollback", "snapshot", "restart" or "maintenance" while one is requested or done, or else NULL. */
 static const char *name_work(const struct agent *agent, const struct validator_status *status)
 {
     const struct coord_memory *m = &agent->core.memory;
@@ -60,6 +60,8 @@ static const char *name_work(const struct agent *agent, const struct validator_s
         return "rollback";
     if (m->errand == ERRAND_MAINTENANCE)
         return "maintenance";
+    if (requests_has_waiting_load(&agent->owner.requests))
+        return "snapshot";
     /* A request ends with its installation. */
     return m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE ? "restart" : NULL;
 }
@@ -93,6 +95,8 @@ static bool describe_good_state(const struct agent *agent, const struct validato
     bool tells_work = is_work_the_news(agent, status);
     const char *job = agent_is_follower(agent) ? "this node keeps up with the chain"
                                                : "this validator is signing blocks";
+    const char *trial = agent->owner.life.subject == LIFE_OF_DATA ? "; its snapshot is on trial"
+                                                                  : "; its new version is on trial";
     if (tells_work && is_turn_refused(agent, status))
         text_fit(text, MESSAGE_TEXT_MAX, "the node stays up: %s",
                  *status->why.shortage ? status->why.shortage
@@ -104,9 +108,8 @@ static bool describe_good_state(const struct agent *agent, const struct validato
         text_fit(text, MESSAGE_TEXT_MAX, "the node is on its way back");
     else if (status->is_working)
         text_fit(text, MESSAGE_TEXT_MAX, "%s%s", job,
-                 guard_has_previous_version(agent) && agent->core.memory.step != STEP_REINIT
-                     ? "; its new version is on trial"
-                     : "");
+                 guard_has_previous_version(agent) && agent->core.memory.step != STEP_REINIT ? trial
+                                                                                             : "");
     return tells_work || status->is_working;
 }
 

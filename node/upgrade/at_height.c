@@ -10,6 +10,7 @@
 #include "node/base/node_options.h"
 #include "node/base/phrase.h"
 #include "node/guard/guard.h"
+#include "node/guard/snapshot.h"
 #include "node/guard/last_words.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
@@ -367,7 +368,7 @@ static void find_upgrade_in_log(struct agent *agent)
     const struct height_facts *facts = &agent->upgrade->at_height.facts;
     const char *at = phrase_find_end(last_words_quote_driver(agent), PHRASE_BEFORE_MISSING_PLAN);
     const char *end = at ? phrase_find(at, PHRASE_AFTER_MISSING_PLAN) : NULL;
-    if (!end)
+    if (!end || agent->owner.life.subject == LIFE_OF_DATA) /* a stranger's data prove no upgrade */
         return;
     struct height_plan plan = {.height = place_signed_height(tree->home)};
     plan.height = plan.height > 0 ? plan.height : 1;
@@ -449,6 +450,10 @@ static void gather_facts(struct agent *agent, bool ours)
                                                  vitals_has_fresh_heights(&agent->vitals),
                                    .stored = vitals_get_application(&agent->vitals)->stored,
                                    .applied = vitals_get_application(&agent->vitals)->applied};
+    if (guard_is_behind_replaced_data(agent, facts->asked.height))
+        facts->asked.height = 0;
+    if (guard_is_behind_replaced_data(agent, facts->planned.height))
+        facts->planned.height = 0;
     bool current = facts->planned.height > 0 && versions_is_current(agent, &facts->planned);
     at_height->early =
         is_in_tree && current && facts->head > 0 && facts->head + 1 < facts->planned.height;

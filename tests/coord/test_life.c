@@ -315,6 +315,7 @@ static const char *const event_names[LIFE_EVENT_COUNT] = {
     [LIFE_STOP_FOR_SUCCESSOR] =
         "a further patch begins, and a rollback beyond the present version would not help",
     [LIFE_STOP_FOR_REPLACEMENT] = "any other further patch begins",
+    [LIFE_STOP_FOR_SNAPSHOT] = "the load of a snapshot begins",
     [LIFE_INSTALL] = "the turn installs its version",
     [LIFE_INSTALL_ON_OLDER_DATA] = "the turn installs a version in place of one that is given up",
     [LIFE_TAKE_WAY_BACK] = "`rollback --restore` undoes a patch that has passed",

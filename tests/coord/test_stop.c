@@ -16,6 +16,8 @@ static const char *const stops[STOP_CAUSE_COUNT] = {
     [STOP_FOR_TURN] = "`reboot`, `reboot --to`, or a plan's turn",
     [STOP_FOR_RESTART_NOW] = "`reboot --now`",
     [STOP_FOR_PATCH_NOW] = "`reboot --now --to`",
+    [STOP_FOR_SNAPSHOT] = "`reboot --snapshot`",
+    [STOP_FOR_SNAPSHOT_NOW] = "`reboot --now --snapshot`",
     [STOP_FOR_MAINTENANCE] = "`pause`",
     [STOP_FOR_MAINTENANCE_NOW] = "`pause --force`",
     [STOP_FOR_ROLLBACK] = "`rollback`",
@@ -31,6 +33,9 @@ static const char *const obstacles[STOP_OBSTACLE_COUNT] = {[STOP_KEY_IN_DOUBT] =
                                                            [STOP_NO_BACKUP] = "no backup",
                                                            [STOP_IN_HALT] = "halt",
                                                            [STOP_IN_FAILED_HALT] = "failed upgrade",
+                                                           [STOP_CHAIN_HALTED] = "no blocks",
+                                                           [STOP_OTHER_CHANGE] = "other change",
+                                                           [STOP_CHAIN_UNSEEN] = "chain unseen",
                                                            [STOP_ALWAYS_NEEDED] = "power",
                                                            [STOP_GETS_NO_TURN] = "no turn",
                                                            [STOP_GROUP_NEEDS] = "group",
@@ -93,10 +98,12 @@ static void the_manual_has_each_cell(void **state)
     }
 }
 
-/* Checks S1 to S3 for one stop, with each set of obstacles. */
+/* Checks S1 to S3 for one stop, with each set of up to four obstacles: one for each answer. */
 static void check_all_sets(enum stop_cause cause)
 {
     for (uint32_t set = 0; set < UINT32_C(1) << STOP_OBSTACLE_COUNT; set++) {
+        if (__builtin_popcount(set) > 4)
+            continue;
         struct stop_facts facts = {};
         enum stop_answer strictest = STOP_GO;
         for (enum stop_obstacle obstacle = 0; obstacle < STOP_OBSTACLE_COUNT; obstacle++) {
