@@ -61,6 +61,7 @@ add_library(stagger_sim STATIC
     devnet/ask.c
     devnet/block.c
     devnet/chain/chain.c
+    devnet/chain/follow.c
     devnet/chain/mark.c
     devnet/chain/peers.c
     devnet/chain/pool.c
@@ -73,6 +74,7 @@ add_library(stagger_sim STATIC
     devnet/devnet.c
     devnet/dir.c
     devnet/file.c
+    devnet/followers.c
     devnet/genesis.c
     devnet/genesis_read.c
     devnet/hand.c
@@ -89,6 +91,7 @@ add_library(stagger_sim STATIC
     devnet/node/ledger.c
     devnet/node/log.c
     devnet/node/node.c
+    devnet/node/pace.c
     devnet/node/pool.c
     devnet/node/remote_signer.c
     devnet/node/rpc.c

@@ -46,7 +46,7 @@ bool chain_tell(struct chain *c, uint32_t validator, const struct devnet_frame *
     struct chain_peer *peer = &c->peers.list[validator];
     if (peer->peer.size == 0)
         return false;
-    if (devnet_wire_send(c->process->socket, &peer->peer, frame))
+    if (peer->follows || devnet_wire_send(c->process->socket, &peer->peer, frame))
         return true;
     chain_say_some(c, "node %" PRIu32 " is gone", validator);
     *peer = (struct chain_peer){0};
@@ -160,6 +160,8 @@ static void on_hello(struct chain_process *p, const struct devnet_peer *peer,
     if (another || was != hello->ready)
         chain_say_some(c, "node %" PRIu32 " is %s, at block %" PRId64, hello->node,
                        hello->ready ? "ready" : "there", hello->height);
+    if (hello->node == p->followers.leader)
+        chain_update_followers(p);
     (void)chain_tell(c, hello->node, &frame);
     chain_poll(c, hello->node);
 }
@@ -170,6 +172,12 @@ static void on_tx(struct chain *c, uint32_t node, const struct devnet_tx *tx)
     frame.tx_answer.serial = tx->serial;
     chain_pool_add(c->pool, c->state.app, tx->bytes, tx->size, &frame.tx_answer);
     (void)chain_tell(c, node, &frame);
+}
+
+static void on_vote(struct chain *c, uint32_t node, const struct devnet_vote *vote)
+{
+    chain_vote(c, node, vote);
+    chain_vote_for_followers(c);
 }
 
 static void on_frame(struct chain_process *p, const struct devnet_mail *mail)
@@ -186,7 +194,7 @@ static void on_frame(struct chain_process *p, const struct devnet_mail *mail)
     else if (frame->kind == FRAME_TX)
         on_tx(c, node, &frame->tx);
     else if (frame->kind == FRAME_VOTE)
-        chain_vote(c, node, &frame->vote);
+        on_vote(c, node, &frame->vote);
     else
         chain_say_some(c, "node %" PRIu32 " sends a frame of kind %d, which is the chain's own",
                        node, (int)frame->kind);
@@ -226,6 +234,7 @@ static int on_timer(zloop_t *loop, int timer, void *owner)
     (void)loop;
     (void)timer;
     p->timer = -1;
+    chain_update_followers(p);
     return go_on(p);
 }
 
@@ -276,7 +285,8 @@ static bool open_loop(struct chain_process *p, struct fault *fault)
 
 int devnet_chain_main(const struct devnet_dir *dir)
 {
-    struct chain_process process = {.dir = dir, .timer = -1, .status = -1};
+    struct chain_process process = {
+        .dir = dir, .timer = -1, .status = -1, .followers = devnet_followers_read(dir)};
     struct chain_process *p = &process;
     struct fault fault;
     zsys_handler_set(NULL);

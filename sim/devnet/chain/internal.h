@@ -29,6 +29,7 @@
  *     devnet/chain/chain.c   process: sockets, signals, the timer, frames of nodes
  *     devnet/chain/round.c   heights and rounds: when to propose what to whom, and when it is a block
  *     devnet/chain/peers.c   who is there
+ *     devnet/chain/follow.c  validators that have no process of their own
  *     devnet/chain/publish.c the votes for the next block, for the nodes to show
  */
 #ifndef STAGGER_SIM_DEVNET_CHAIN_INTERNAL_H
@@ -37,6 +38,7 @@
 #include "sim/devnet/chain/pool.h"
 #include "sim/devnet/chain/state.h"
 #include "sim/devnet/dir.h"
+#include "sim/devnet/followers.h"
 #include "sim/devnet/round_file.h"
 
 #define CHAIN_NEVER INT64_MAX
@@ -50,6 +52,7 @@ struct chain_peer {
     int64_t height;    /* of the last block that it had then */
     int64_t barred;    /* it has signed so high elsewhere, and signs nothing up to there */
     bool ready, asked; /* asked: for its vote on the block that is proposed now */
+    bool follows;      /* all else is a copy of its leader's place */
 };
 
 struct chain_peers {
@@ -81,6 +84,9 @@ struct chain_process {
     int signals; /* a descriptor */
     struct chain *own, *chains;
     int status; /* -1: goes on */
+    struct devnet_followers followers;
+    struct devnet_key keys[DEVNET_NODES_MAX]; /* of followers, once they have signed */
+    bool has_key[DEVNET_NODES_MAX];
 };
 
 struct chain {
@@ -128,5 +134,12 @@ void chain_publish_round(struct chain *chain);
 /* A node is there: asks it for its vote if there is something to vote on. */
 void chain_poll(struct chain *chain, uint32_t validator);
 void chain_vote(struct chain *chain, uint32_t validator, const struct devnet_vote *vote);
+
+/* --- followers --- */
+
+/* Reads who follows now, and lets those be there as far as their leader is. */
+void chain_update_followers(struct chain_process *process);
+/* Adds the followers' votes, once their leader has voted for the proposed block. */
+void chain_vote_for_followers(struct chain *chain);
 
 #endif

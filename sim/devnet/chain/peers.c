@@ -12,7 +12,7 @@ static bool is_same_peer(const struct devnet_peer *known, const struct devnet_pe
 uint32_t chain_peers_find(const struct chain_peers *peers, const struct devnet_peer *peer)
 {
     for (uint32_t i = 0; i < peers->count; i++)
-        if (is_same_peer(&peers->list[i].peer, peer))
+        if (!peers->list[i].follows && is_same_peer(&peers->list[i].peer, peer))
             return i;
     return UINT32_MAX;
 }

@@ -78,6 +78,17 @@ void chain_votes_clear(struct chain_votes *votes)
     *votes = (struct chain_votes){0};
 }
 
+void chain_votes_add(struct chain_votes *votes, const struct chain_set *set, uint32_t place,
+                     const struct devnet_vote *vote)
+{
+    struct commit_sig *sig = &votes->commit.sigs[place];
+    *sig = (struct commit_sig){
+        .flag = COMMIT_FOR_BLOCK, .time = vote->time, .signature_size = ED25519_SIGNATURE_SIZE};
+    memcpy(sig->address, set->members[place].address, ADDRESS_SIZE);
+    memcpy(sig->signature, vote->signature, ED25519_SIGNATURE_SIZE);
+    votes->power += set->members[place].power;
+}
+
 enum chain_vote chain_votes_take(struct chain_votes *votes, const struct chain_set *set,
                                  const char *chain_id, uint32_t validator,
                                  const struct devnet_vote *vote)
@@ -86,8 +97,7 @@ enum chain_vote chain_votes_take(struct chain_votes *votes, const struct chain_s
     assert(votes->commit.count == set->count);
     if (place == UINT32_MAX)
         return VOTE_STRANGER;
-    struct commit_sig *sig = &votes->commit.sigs[place];
-    if (sig->flag != COMMIT_ABSENT)
+    if (votes->commit.sigs[place].flag != COMMIT_ABSENT)
         return VOTE_DOUBLE;
     if (devnet_time_compare(&vote->time, &votes->block_time) <= 0)
         return VOTE_TIME;
@@ -95,10 +105,6 @@ enum chain_vote chain_votes_take(struct chain_votes *votes, const struct chain_s
                                    vote->time};
     if (!devnet_vote_check(&ballot, set->members[place].public_key, vote->signature))
         return VOTE_FORGED;
-    *sig = (struct commit_sig){
-        .flag = COMMIT_FOR_BLOCK, .time = vote->time, .signature_size = ED25519_SIGNATURE_SIZE};
-    memcpy(sig->address, set->members[place].address, ADDRESS_SIZE);
-    memcpy(sig->signature, vote->signature, ED25519_SIGNATURE_SIZE);
-    votes->power += set->members[place].power;
+    chain_votes_add(votes, set, place, vote);
     return VOTE_TAKEN;
 }

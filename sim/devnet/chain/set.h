@@ -48,6 +48,10 @@ enum chain_vote chain_votes_take(struct chain_votes *votes, const struct chain_s
                                  const char *chain_id, uint32_t validator,
                                  const struct devnet_vote *vote);
 
+/* Counts the vote of this member of the set without any check. */
+void chain_votes_add(struct chain_votes *votes, const struct chain_set *set, uint32_t place,
+                     const struct devnet_vote *vote);
+
 /* Whether `power` is more than two thirds of the set's. */
 bool chain_set_decides(const struct chain_set *set, int64_t power);
 

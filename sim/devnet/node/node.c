@@ -28,6 +28,7 @@
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/http.h"
 #include "sim/devnet/node/log.h"
+#include "sim/devnet/node/pace.h"
 #include "sim/devnet/node/remote_signer.h"
 #include "sim/devnet/node/rpc.h"
 #include "sim/devnet/node/signer.h"
@@ -67,6 +68,7 @@ struct node {
     int64_t start_ms, heard_ms; /* monotonic */
     int64_t chain_height;       /* the log's head as the chain process says */
     int64_t replayed_to;
+    struct node_pace pace;
     struct node_signer_check check;
     int status; /* of the exit */
 };
@@ -179,8 +181,16 @@ static int64_t last_block(const struct node *node)
     return (node->data.upgraded > begin ? node->data.upgraded : begin) + node->fault.blocks;
 }
 
+/* Returns whether its pace keeps the node from blocks that the chain has. */
+static bool is_held_back(const struct node *node)
+{
+    return node->pace.last_block < node->chain_height;
+}
+
 static bool takes_part(const struct node *node)
 {
+    if (is_held_back(node))
+        return false;
     return node->ledger->applied && node->fault.kind != FAULT_NO_BLOCKS &&
            node->fault.kind != FAULT_HALF_PACE && !node->lacks_signer &&
            node->ledger->head < last_block(node) && !node_peers_is_cut_off(&node->rpc.peers);
@@ -327,6 +337,8 @@ static int follow(struct node *node)
     int64_t offered = node->rpc.peers.last_block;
     if (node->fault.kind == FAULT_HALF_PACE && !node->replaying)
         offered = (node->replayed_to + node->chain_height) / 2;
+    if (offered > node->pace.last_block)
+        offered = node->pace.last_block;
     int64_t left = (wanted < offered ? wanted : offered) - node->ledger->head;
     uint32_t slice = left > SLICE_BLOCKS ? SLICE_BLOCKS : left > 0 ? (uint32_t)left : 0;
     if (node->lacks_signer)
@@ -582,8 +594,14 @@ static int on_tick(zloop_t *loop, int timer, void *context)
         log_info("the chain process is silent; what is asked is answered from the log");
         devnet_pool_link(node->pool, false);
     }
-    if (!node->up && follow(node) != 0) /* its last words may be in the log only */
+    bool was_held_back = is_held_back(node);
+    if (!node->replaying)
+        node_pace_allow(&node->pace, node->ledger->head, TICK_MS);
+    /* the last words of a chain process that is gone may be in the log only */
+    if ((!node->up || was_held_back) && follow(node) != 0)
         return -1;
+    if (was_held_back && !is_held_back(node))
+        send_hello(node);
     devnet_pool_tick(node->pool, now_ms);
     if (look_around(node) != 0)
         return -1;
@@ -651,6 +669,9 @@ static bool begin(struct node *node, struct fault *fault)
         !open_data(node, fault) || !open_ledger(node, fault))
         return false;
     node->rpc.peers = node_peers_read(node->dir, start->home);
+    node->pace = node_pace_read(start->home);
+    if (node->pace.last_block < app_skipped(&node->dir->genesis))
+        node->pace.last_block = app_skipped(&node->dir->genesis);
     node->check = node_signer_check_read(start->home);
     node->rpc.halt = node_halt_read(start, node->signer.height);
     node->ledger->refuses_after = node->rpc.halt.last_block;

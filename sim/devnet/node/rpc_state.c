@@ -6,6 +6,7 @@
 #include "proto/base/embedded.h"
 #include "proto/base/encoding.h"
 #include "sim/devnet/block.h"
+#include "sim/devnet/followers.h"
 #include "sim/devnet/node/unexported.h"
 #include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/rpc_internal.h"
@@ -75,10 +76,10 @@ json_t *rpc_status(struct rpc_call *call)
 
 /* --- /net_info: the node's peers; nothing flows between them --- */
 
-static bool is_peer(const struct devnet_rpc *rpc, uint32_t node)
+static bool is_peer(const struct devnet_rpc *rpc, uint32_t node, uint32_t speaker)
 {
     return rpc->peers.is_given ? rpc->peers.is_peer[node]
-                               : node != rpc->node && devnet_lock_is_held(rpc->dir, node);
+                               : node != rpc->node && devnet_lock_is_held(rpc->dir, speaker);
 }
 
 static json_t *json_peer(const struct devnet_rpc *rpc, uint32_t node)
@@ -91,9 +92,10 @@ static json_t *json_peer(const struct devnet_rpc *rpc, uint32_t node)
 json_t *rpc_net_info(struct rpc_call *call)
 {
     const struct devnet_rpc *rpc = call->rpc;
+    const struct devnet_followers followers = devnet_followers_read(rpc->dir);
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++)
-        if (is_peer(rpc, node))
+        if (is_peer(rpc, node, devnet_followers_find_speaker(&followers, node)))
             json_array_append_new(peers, json_peer(rpc, node));
     return json_pack("{s:b,s:[s],s:o,s:o}", "listening", 1, "listeners", "Listener(@)", "n_peers",
                      rpc_json_number((int64_t)json_array_size(peers)), "peers", peers);
@@ -246,11 +248,11 @@ static json_t *json_round_state(int64_t height, int32_t round)
                      "step", PREVOTE);
 }
 
-static json_t *json_peer_state(const struct devnet_dir *dir, uint32_t node, pid_t process)
+static json_t *json_peer_state(const struct devnet_dir *dir, uint32_t node, int64_t height)
 {
     return json_pack("{s:o,s:{s:o,s:{s:s,s:s}}}", "node_address",
                      json_sprintf("%s@127.0.0.1:0", dir->node_ids[node]), "peer_state",
-                     "round_state", json_round_state(devnet_height_read(dir, node, process), 0),
+                     "round_state", json_round_state(height, 0),
                      "stats", "votes", "0", "block_parts", "0");
 }
 
@@ -258,14 +260,18 @@ json_t *rpc_dump_consensus_state(struct rpc_call *call)
 {
     const struct devnet_rpc *rpc = call->rpc;
     int64_t height = (int64_t)model_height(app_model(rpc->ledger->app)).n + 1;
+    const struct devnet_followers followers = devnet_followers_read(rpc->dir);
     json_t *peers = json_array();
     for (uint32_t node = 0; node < devnet_count_nodes(rpc->dir) && peers; node++) {
-        if (!is_peer(rpc, node))
+        const uint32_t speaker = devnet_followers_find_speaker(&followers, node);
+        if (!is_peer(rpc, node, speaker))
             continue;
         pid_t process =
-            rpc->peers.is_given ? HEIGHTS_ANY_PROCESS : devnet_lock_last(rpc->dir, node);
+            rpc->peers.is_given ? HEIGHTS_ANY_PROCESS : devnet_lock_last(rpc->dir, speaker);
         if (process != 0)
-            json_array_append_new(peers, json_peer_state(rpc->dir, node, process));
+            json_array_append_new(
+                peers,
+                json_peer_state(rpc->dir, node, devnet_height_read(rpc->dir, speaker, process)));
     }
     return json_pack("{s:o,s:o}", "round_state", json_round_state(height, rpc->round), "peers",
                      peers);
