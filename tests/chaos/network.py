@@ -1,6 +1,9 @@
 """The devnet around the validator: the process that makes blocks, and the six other nodes. The
 validator under test is number 0.
 
+Node 2 has a process and an RPC, and so has node 1 if the host has witnesses. The others follow node
+2, and the process that makes blocks signs for them (sim/devnet/followers.h).
+
 If the host has a sentry, all seven validators are other nodes. A sentry counts as signing while it
 is in sync.
 """
@@ -29,6 +32,8 @@ DEVNET = "/opt/chaos/devnet"
 TEMPLATE = Path("/opt/chaos/template")
 FOLDER = Path("/run/net")
 VALIDATORS = 7
+FOLLOWERS = FOLDER / "chain/followers"
+WITNESS, LEADER = 1, 2  # a story can run a copy of the first, and never of the second
 BASE_PORT = 26657
 BLOCK_S = 6  # one second of the devnet, whose clock is slower: native/clock.h
 JAIL_WINDOW = 240  # a validator that signs nothing is jailed after 12 minutes
@@ -204,7 +209,8 @@ class Network:
         self.full_power = 0
         self.halts = 0
         self.on_height: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0)
-        self.nodes: dict[int, Process] = {}
+        self.nodes: dict[int, Process | None] = {}  # those that run; None: it follows
+        self.separate_nodes = {LEADER}  # that get a process
         self.chain_process: Process | None = None
         self.votes = (FOLDER / "chain/signed").open("a+")
         self.signed_heights: set[int] = set()
@@ -229,7 +235,7 @@ class Network:
         return words[0] == DEVNET and words[1:5] != ["devnet", "node", "run", str(self.own_number)]
 
     def list_other_rpcs(self) -> list[str]:
-        return [format_url(1), format_url(2)]
+        return [format_url(WITNESS), format_url(LEADER)]
 
     def list_node_words(self, node: int, software: str, skips_upgrade: bool) -> list[str]:
         if skips_upgrade:
@@ -279,11 +285,27 @@ class Network:
                 and node not in self.nodes
                 and not (self.halts and node in HALTING_NODES)
             ):
-                words = self.list_node_words(node, self.software, self.has_skipped)
-                self.nodes[node] = self.processes.spawn(self.user.launch(words), self.node_log)
+                self.nodes[node] = self.spawn_node(node) if node in self.separate_nodes else None
+        self.write_followers()
+
+    def spawn_node(self, node: int) -> Process:
+        words = self.list_node_words(node, self.software, self.has_skipped)
+        return self.processes.spawn(self.user.launch(words), self.node_log)
+
+    def write_followers(self) -> None:
+        followers = [node for node, process in self.nodes.items() if not process]
+        FOLLOWERS.write_text(" ".join(map(str, [LEADER, *followers])))
+
+    def separate_node(self, node: int) -> None:
+        """Gives a follower a process, so that it can keep an old version. It misses a few blocks."""
+        self.separate_nodes.add(node)
+        if node in self.nodes and not self.nodes[node]:
+            self.nodes[node] = self.spawn_node(node)
+            self.write_followers()
 
     async def kill_nodes(self, nodes: tuple[int, ...]) -> None:
-        killed = [self.nodes.pop(node) for node in nodes if node in self.nodes]
+        killed = [process for node in nodes if (process := self.nodes.pop(node, None))]
+        self.write_followers()
         for process in killed:
             process.send(signal.SIGKILL)
         for process in killed:
@@ -372,7 +394,7 @@ class Network:
                 "--chain",
                 "dcl",
                 "--node",
-                format_url(trustee),
+                format_url(LEADER),
                 "--key-file",
                 FOLDER / f"node/{trustee}/account.key",
             ]
@@ -425,6 +447,7 @@ def start_network(
     shutil.copytree(TEMPLATE / "net", FOLDER, symlinks=True)
     network = Network(chain, processes, recorder, user, VALIDATORS if chain.has_sentry else 0)
     recorder.history.forgiven_blocks = chain.count_forgiven_blocks()
+    network.write_followers()
     user.give_tree(FOLDER)
     network.start_chain()
     return network

@@ -16,9 +16,9 @@ from .end_state import read_end_state
 from .ending import bring_validator_back
 from .handover.host import HandOverHost
 from .handover.play import is_hand_over, tell_hand_over_story
-from .history import History
+from .history import History, Message
 from .host.host import Host, wait_until
-from .machine.clock import Clock, ClockLoop, now
+from .machine.clock import DOZE_GRID_S, Clock, ClockLoop, now
 from .machine.processes import Processes
 from .machine.roots import HOSTS, RootLoop
 from .machine.sandbox import EXPORT
@@ -37,7 +37,7 @@ NETWORK_GRID_S = 3  # on which waits end; most of what a network costs is that i
 OBSERVE_S = 15
 MOMENT_PATIENCE_S = 600  # for the node's stop or start
 STEPS_PATIENCE_S = 15 * 60
-TRIAL_S = 6.5 * 60  # a version that has run for so long has passed its trial
+TRIAL_S = 5.5 * 60  # no trial is passed sooner after the first signature
 CALM_S = 45
 HANDS_OFF_S = 16 * 60  # longer than limits.trial, and than a silent validator has until jail
 PARTIAL_SIGNER_S = 24 * 60  # the same for one that signs a part
@@ -91,8 +91,33 @@ async def wait_for_moment(host: Host, step: dict[str, Any]) -> None:
         ):
             pass
         event.cancel()
-    await asyncio.sleep(step["wait"] or 0.001)
+    if step["wait"] > DOZE_GRID_S:  # so that no step meets an agent that has just dozed
+        await asyncio.sleep(step["wait"] - DOZE_GRID_S)
+        host.clock.stir()
+    await asyncio.sleep(min(step["wait"], DOZE_GRID_S) or 0.001)
     await wait_until(lambda: host.is_up, STEPS_PATIENCE_S)
+
+
+def list_pages(history: History) -> list[Message]:
+    return [one for one in history.messages if one.level == "critical" and not one.is_end]
+
+
+def is_page_open(history: History) -> bool:
+    ended = {message.began for message in history.messages if message.is_end}
+    return any(page.began not in ended for page in list_pages(history))
+
+
+def is_page_owed(host: Host) -> bool:
+    """Returns whether the node is down or the validator misses blocks or is jailed, and no page has
+    come since it last signed. Only more time can make that a harm."""
+    history, latest = host.history, host.history.blocks[-1]
+    if not history.has_pager or not host.agent.service.process:
+        return False
+    is_jailed = history.chain == "cosmos" and not latest.in_set
+    if host.nodes.list_running() and not latest.missed and not is_jailed:
+        return False
+    signed_at = next((block.at for block in reversed(history.blocks) if block.signed), 0)
+    return all(page.at < signed_at for page in list_pages(history))
 
 
 def has_settled(host: Host, steps_ended_at: float) -> bool:
@@ -102,16 +127,20 @@ def has_settled(host: Host, steps_ended_at: float) -> bool:
     last = history.runs[-1]
     first = next(run for run in history.runs if run.version == last.version)
     is_new = first is not history.runs[0]
-    if waited_s < CALM_S or (host.network.is_upgrade_near and waited_s < HANDS_OFF_S):
+    if waited_s < CALM_S:
+        return False
+    if waited_s < HANDS_OFF_S and (host.network.is_upgrade_near or is_page_owed(host)):
         return False
     if host.signs_steadily(2) and last.version.works:
-        waits_for_turn = (
-            status.get("errand") == "reboot" and not status.get("held") and waited_s < HANDS_OFF_S
-        )
+        waits_for_turn = status.get("errand") == "reboot" and not status.get("held")
+        if waited_s < HANDS_OFF_S and (waits_for_turn or status.get("trial")):
+            return False
+        if waited_s < STUCK_S and is_page_open(history):
+            return False
         signing_since = next(
             (block.at for block in history.blocks if block.signed and block.at > first.at), now()
         )
-        return not waits_for_turn and (not is_new or now() - signing_since > TRIAL_S)
+        return not is_new or now() - signing_since > TRIAL_S
     if history.chain == "cosmos" and not any(block.in_set for block in history.blocks[-15:]):
         return True
     if not is_new or host.network.is_upgraded:
@@ -214,6 +243,8 @@ def play_story(story: Story, patience_s: float, keeps_files: bool) -> Outcome:
     clock.set_seed(story.compute_seed())
     if is_network(story):
         recorder.history = NetworkHistory()
+    else:
+        recorder.on_line = clock.stir
     loop = RootLoop(clock) if is_network(story) else ClockLoop(clock)
     try:
         loop.run_until_complete(run_story(story, clock, recorder))

@@ -45,6 +45,7 @@ HOST_DIMENSIONS: Dimensions = {
     "group": {"none": 26, "keeps one": 2, "keeps two": 1, "tells versions": 1},
     "rpc": {"direct": 5, "behind a proxy": 1},
     "link": {"steady": 1, "can fail": 2},
+    "catches_up": {"at once": 1, "quickly": 2, "slowly": 1},  # CATCH_UP_PACES
     "hooks": {"none": 4, "all": 1},
     "output": {"journal": 4, "terminal": 1},
     "data": {"plain": 3, "link": 1, "mount": 1},
@@ -113,6 +114,7 @@ CALM_HOST = {
     "sidecar": "no",
     "stranger": "no",
     "hooks": "none",
+    "catches_up": "at once",
 }
 CALM_STEPS_MAX = 2
 CALM_BEHAVIOURS = ("good", "starts slowly", "migrates", "migrates in memory")

@@ -13,7 +13,7 @@ from .host.outages import record_outage
 from .host.source import write_peers
 from .machine.clock import now
 from .mishaps import afflict_source
-from .network import format_url
+from .network import LEADER, format_url
 from .spare import HOME, prepare_home, start_spare, take_node_down
 from .troubles import kill_node
 
@@ -45,7 +45,7 @@ DISTURBANCES: dict[str, Callable[[Host], Awaitable[None]]] = {
 async def return_validator_for_spare(host: Host) -> None:
     """MOVE.md: on KIRA, the pause has taken the validator out of the set."""
     await host.type(
-        f"stagger tx unpause --chain kira --node {format_url(1)} "
+        f"stagger tx unpause --chain kira --node {format_url(LEADER)} "
         f"--key-file {host.network.own_home}/account.key --wait"
     )
 

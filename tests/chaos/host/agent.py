@@ -62,7 +62,7 @@ class Agent:
     def record_line(self, line: str) -> None:
         self.journal.append(line)
         # what the node prints
-        if not re.search(r"Z node \d+: |^$|goroutine|main\.main|main\.go", line):
+        if not re.search(r"Z INF block \d+: |^$|goroutine|main\.main|main\.go", line):
             self.recorder.log("agent", line)
             pulse(self.has_spoken)
 

@@ -36,7 +36,7 @@ def name_table(place: str, number: int) -> str:
     return f"{number:064x}.wasm" if place == "wasm" else f"{number + 10:06}.ldb"
 
 
-def write_mark(folder: Path, place: str, mark: Mark) -> None:
+def write_mark(folder: Path | str, place: str, mark: Mark) -> None:
     """The file has the time of the story's clock: the kernel's would not tell two writes in a quick
     succession apart."""
     file = os.open(f"{folder}/{MARK_FILE}", os.O_WRONLY | os.O_CREAT, 0o644)
@@ -51,8 +51,8 @@ def read_mark(folder: Path | str) -> tuple[str, Mark] | None:
     """Returns which place the folder is a copy of and its mark, or None if any of its files is
     missing or cut off."""
     try:
-        with open(f"{folder}/{MARK_FILE}") as file:
-            place, *values = json.load(file)
+        with open(f"{folder}/{MARK_FILE}", "rb", buffering=0) as file:
+            place, *values = json.loads(file.read(MARK_SIZE * 2).decode())
         mark = Mark(*values)
         complete = all(
             os.stat(f"{folder}/{name_table(place, number)}").st_size == len(TABLE)

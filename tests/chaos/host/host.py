@@ -31,7 +31,7 @@ from ..machine.processes import Output, Process, Processes, list_processes, send
 from ..machine.puppets import Puppet, Puppets, write_puppet
 from ..machine.sandbox import bind
 from ..members import Member, start_members
-from ..network import CHAINS, UPGRADE_NAME, Network, start_network
+from ..network import CHAINS, UPGRADE_NAME, WITNESS, Network, start_network
 from ..pairs import HEIGHT, format_pair, list_work
 from ..recorder import Recorder
 from .agent import CONFIG, STAGGER, Agent
@@ -59,7 +59,7 @@ from .driver_process import TREE, ProcessDriver
 from .driver_systemd import SystemdDriver
 from .dry_runs import has_dry_run, run_dry, try_before
 from .hooks import Hooks
-from .node import ACTOR_VARIABLE, APP_SETTINGS, Nodes
+from .node import ACTOR_VARIABLE, APP_SETTINGS, CATCH_UP_PACES, Nodes
 from .node_log import NodeLog
 from .node_user import NodeUser
 from .page_cache import PageCache, mark_synced
@@ -139,6 +139,7 @@ class Host:
             self.user,
         )
         self.nodes = self.create_nodes()
+        self.nodes.catch_up_pace = CATCH_UP_PACES[drawn["catches_up"]]
         self.driver = self.create_driver()
         self.cache = PageCache([MAIN_DISK, FAST_DISK, BACKUP_DISK, AGENT_DIR, CONFIG.parent])
         self.agent = Agent(processes, recorder, in_terminal=drawn["output"] == "terminal")
@@ -180,6 +181,8 @@ class Host:
         if AGENT_DIR.exists():
             os.chown(AGENT_DIR, 0, 0)
         self.network.on_height = lambda: self.note_happening(HEIGHT)
+        if self.drawn["others"] in ("yes", "one that ails"):
+            self.network.separate_node(WITNESS)
         self.network.start_nodes()
         if self.drawn["others"] == "one that ails":
             self.source = Source(self.network)
@@ -188,7 +191,7 @@ class Host:
         first = self.create_version({"behaviour": "good"})
         self.history.targets[await self.driver.install(first)] = first.name
         if not await wait_until(lambda: self.signs_steadily(2), 200):
-            raise RuntimeError("the validator does not sign before the story")
+            raise RuntimeError("the validator does not sign before the story; is the build old?")
 
     async def install(self) -> None:
         await self.start_first_node()

@@ -35,6 +35,8 @@ SHUTDOWN_S = 1
 HALTED_STATUS = 130  # with which Cosmos SDK 0.47 exits at its halt-height
 TABLES_MAX = 8
 FAR_FUTURE_S = 1e7
+# How many blocks a node that is behind executes while the chain makes one; 0: any number.
+CATCH_UP_PACES = {"at once": 0, "quickly": 20, "slowly": 4}
 
 
 class Panic(Exception):
@@ -85,6 +87,7 @@ class Nodes:
         self.will_fail_start = False
         self.fault: Callable[[Node], Awaitable[None]] | None = None  # what any version then does
         self.signer = RemoteSigner(network, recorder)
+        self.catch_up_pace = 0
         self.first_try_s = 0.0  # that a binary needs to come off a busy disk
         self.loaded_at: dict[str, float] = {}  # by version
 
@@ -343,9 +346,9 @@ class Node:
                 held[place] = os.open(folder, os.O_PATH)
                 stack.callback(os.close, held[place])
             for place, descriptor in held.items():
-                folder = Path(f"/proc/self/fd/{descriptor}")
-                write_mark(folder, place, self.mark)
-                mark_synced(folder / MARK_FILE)
+                folder_path = f"/proc/self/fd/{descriptor}"  # a Path would double the cost
+                write_mark(folder_path, place, self.mark)
+                mark_synced(f"{folder_path}/{MARK_FILE}")
 
     def show_busy(self, busy: bool) -> None:
         self.busy_since = self.busy_since or now()
@@ -360,6 +363,14 @@ class Node:
             if network.is_upgraded and self.version.software == UPGRADE_NAME
             else 0
         )
+
+    def write_pace(self) -> None:
+        """Lets the devnet node catch up from the height of its data (sim/devnet/node/pace.h). It has
+        the blocks before an upgrade at once, since no version executes those on both sides, and
+        all blocks if its data are empty."""
+        height = max(self.mark.height, self.find_executed_upgrade())
+        pace = self.nodes.catch_up_pace if self.mark.height else 0
+        (self.private_home / "pace").write_text(f"{height} {pace}\n")
 
     def serve(self, fault: str = "") -> None:
         """Opens the RPC and takes part in the consensus. fault: the ending of a broken version of
@@ -383,6 +394,7 @@ class Node:
             (self.private_home / "data/halted").write_text(
                 json.dumps({"executed": self.mark.height})
             )
+        self.write_pace()
         self.disks.user.give_tree(self.private_home / "data")
         self.is_serving, self.run.serves_at = True, min(self.run.serves_at, now())
         software = self.version.software + self.nodes.network.sdk + fault

@@ -49,6 +49,7 @@ async def cut_node_off(host: Host, seconds: float) -> None:
 async def cut_off_at_height(host: Host, seconds: float) -> None:
     """From an upgrade's height on, the node's only peer keeps the old version, as a sentry can."""
     network = host.network
+    network.separate_node(OUTDATED_NODE)
     if not await wait_until(lambda: network.is_upgraded, 600):
         return
     with record_outage(host):

@@ -19,9 +19,9 @@ WRITEBACK_S, ROUND_S = 30, 10
 synced_lengths: dict[tuple[int, int], int] = {}  # by device and inode
 
 
-def mark_synced(path: Path) -> None:
+def mark_synced(path: Path | str) -> None:
     """Stands for the fsync() of a program that the harness plays."""
-    about = path.stat()
+    about = os.stat(path)
     synced_lengths[about.st_dev, about.st_ino] = about.st_size
 
 

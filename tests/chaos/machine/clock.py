@@ -17,6 +17,7 @@ CLOCK_FILE = "/run/chaos/clock"
 NS = 1_000_000_000
 EPOCH_S = 2524608000  # the wall clock at time 0, as in clock.h
 LONGEST_WAIT_S = 60
+AWAKE_S, DOZE_GRID_S = 9, 3
 
 
 class Clock:
@@ -49,6 +50,11 @@ class Clock:
         # a connection that meets a closed one is repeated in real time
         Path("/proc/sys/net/ipv4/tcp_max_tw_buckets").write_text("0")
         self.driver.driver_set_seed(ctypes.c_uint64(seed))
+
+    def stir(self) -> None:
+        """Notes that something has happened. AWAKE_S after the latest call the story dozes: the
+        waits of all but the devnet and the harness then end on a multiple of DOZE_GRID_S."""
+        self.driver.driver_doze(to_ns(self.now + AWAKE_S), to_ns(DOZE_GRID_S))
 
     def run(self, events: int, seconds: float) -> None:
         self.now = self.driver.driver_run(events, to_ns(self.now + seconds)) / NS

@@ -42,7 +42,7 @@ class Output:
     def read_lines(self) -> None:
         with contextlib.suppress(BlockingIOError):
             # a terminal gives it in parts, whose sizes no seed decides
-            while more := os.read(self.reader, 1 << 20):
+            while more := os.read(self.reader, 1 << 16):
                 self.rest += more
         *lines, self.rest = self.rest.split(b"\n")
         for line in lines:

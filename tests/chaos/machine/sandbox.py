@@ -8,6 +8,7 @@ reach a real service.
 
 import ctypes
 import fcntl
+import gc
 import os
 import pickle
 import shutil
@@ -185,6 +186,7 @@ class Sandbox:
         pipe: int,
     ) -> NoReturn:
         result: object
+        gc.freeze()  # a collection would copy each page of the parent
         try:
             try:
                 signal.signal(signal.SIGTERM, signal.SIG_DFL)

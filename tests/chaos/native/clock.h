@@ -7,7 +7,8 @@
  *
  * So work takes no time, an hour of waiting takes a second or two, and a busy machine changes
  * nothing in a story. Deadlines are rounded up to a grid, because a thread that polls every 50 ms
- * would otherwise cost more than all the rest.
+ * would otherwise cost more than all the rest. While nothing happens in a story, the driver can
+ * put them off to a wider grid: the story dozes.
  *
  * A seed fixes the order of all events. One thread at a time has the baton. Any other that the
  * kernel wakes only reports that it is ready, and waits again (preload_order.c). When all is quiet,
@@ -78,6 +79,7 @@ struct clock_shared {
     volatile int32_t holder;                         /* of the baton; 0: the harness */
     volatile int32_t is_ready[CLOCK_THREADS_MAX];    /* by thread: it waits here for the baton */
     volatile int64_t deadline_ns[CLOCK_THREADS_MAX]; /* by thread; 0: none, or it has been woken */
+    volatile bool can_doze[CLOCK_THREADS_MAX];       /* by thread: that deadline can be put off */
     struct clock_bell bells[CLOCK_THREADS_MAX];      /* by thread */
     struct clock_busy busy[CLOCK_THREADS_MAX];       /* by process */
     struct clock_step steps[CLOCK_STEPS_MAX];

@@ -53,10 +53,11 @@ static uint64_t draws;
 static long interruptions;   /* of the driver, before the latest check */
 static bool is_one_runnable; /* a thread was woken or seen to run since then */
 static uint32_t rests_seen;  /* before the latest check */
-static int64_t patience_ns, lag_ns;
+static int64_t patience_ns, lag_ns, doze_from_ns = CLOCK_NEVER, doze_grid_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
 void driver_set_seed(uint64_t seed);
+void driver_doze(int64_t from_ns, int64_t grid_ns);
 void driver_add_terminal(int reader);
 void driver_settle(void);
 int64_t driver_run(int events, int64_t until_ns);
@@ -134,6 +135,13 @@ void driver_set_seed(uint64_t seed)
 {
     shared->seed = seed;
     set_slices(0);
+}
+
+/* Puts off the deadlines after this time to a wider grid, until it is called again. */
+void driver_doze(int64_t from_ns, int64_t grid_ns)
+{
+    doze_from_ns = from_ns;
+    doze_grid_ns = grid_ns;
 }
 
 static int open_thread_file(int id, const char *name)
@@ -214,9 +222,20 @@ static long count_interruptions(void)
     return usage.ru_nivcsw + usage.ru_nvcsw;
 }
 
+/* Returns when the thread is to be woken, or CLOCK_NEVER. */
+static int64_t find_deadline(int id)
+{
+    int64_t deadline_ns = shared->deadline_ns[id];
+    if (deadline_ns == 0)
+        return CLOCK_NEVER;
+    if (deadline_ns <= doze_from_ns || !shared->can_doze[id])
+        return deadline_ns;
+    return (deadline_ns + doze_grid_ns - 1) / doze_grid_ns * doze_grid_ns;
+}
+
 static bool is_due(int id)
 {
-    return shared->deadline_ns[id] != 0 && shared->deadline_ns[id] <= shared->now_ns;
+    return find_deadline(id) <= shared->now_ns;
 }
 
 /* Returns the thread's place in the next draw. The lowest of those that are ready or due comes
@@ -426,11 +445,8 @@ static bool wait_until_idle(bool can_trust_bells)
 
 static int64_t find_next_deadline(int64_t next_ns)
 {
-    for (int i = 0; i < thread_count; i++) {
-        int64_t deadline_ns = shared->deadline_ns[threads[i].id];
-        if (deadline_ns != 0 && deadline_ns < next_ns)
-            next_ns = deadline_ns;
-    }
+    for (int i = 0; i < thread_count; i++)
+        next_ns = MIN(next_ns, find_deadline(threads[i].id));
     return next_ns;
 }
 

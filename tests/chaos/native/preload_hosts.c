@@ -30,6 +30,15 @@
 
 /* --- processes --- */
 
+/* Returns whether this process runs on a host among several. That stays so for its life. */
+static bool is_on_one_of_several_hosts(void)
+{
+    static int answer = -1;
+    if (answer < 0)
+        answer = story_clock && access(HOST_MARK, F_OK) == 0;
+    return answer;
+}
+
 static bool is_list_of_processes(int folder)
 {
     struct statfs system;
@@ -57,7 +66,7 @@ struct dirent *readdir(DIR *folder)
     FIND_REAL(readdir);
     struct dirent *entry = real(folder);
     int error = errno;
-    while (story_clock && entry && is_hidden_process(dirfd(folder), entry->d_name))
+    while (entry && is_on_one_of_several_hosts() && is_hidden_process(dirfd(folder), entry->d_name))
         entry = real(folder);
     errno = error;
     return entry;
@@ -69,7 +78,7 @@ struct dirent *readdir(DIR *folder)
 static int read_own_host(void)
 {
     char text[16] = "";
-    int file = story_clock ? open(HOST_MARK, O_RDONLY | O_CLOEXEC) : -1;
+    int file = is_on_one_of_several_hosts() ? open(HOST_MARK, O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0)
         return -1;
     bool is_read = read(file, text, sizeof text - 1) > 0;

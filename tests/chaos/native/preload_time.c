@@ -180,11 +180,16 @@ static int64_t fire_due_timers(pid_t thread)
  * all if the mask is NULL. */
 typedef int blocking_call(void *arguments, const sigset_t *mask);
 
+static bool is_exact(int64_t deadline_ns)
+{
+    int64_t grid_ns = story_clock->grid_ns < NS_PER_S ? story_clock->grid_ns : NS_PER_S;
+    return deadline_ns - story_clock->now_ns < grid_ns / CLOCK_EXACT_PARTS;
+}
+
 static int64_t round_up_deadline(int64_t deadline_ns)
 {
     int64_t grid_ns = story_clock->grid_ns;
-    int64_t exact_ns = (grid_ns < NS_PER_S ? grid_ns : NS_PER_S) / CLOCK_EXACT_PARTS;
-    if (deadline_ns - story_clock->now_ns < exact_ns)
+    if (is_exact(deadline_ns))
         return deadline_ns;
     return (deadline_ns + grid_ns - 1) / grid_ns * grid_ns;
 }
@@ -217,6 +222,8 @@ static int wait_on_clock(blocking_call *call, void *arguments, int64_t timeout_n
         (void)sigaction(CLOCK_WAKE_SIGNAL,
                         &(struct sigaction){.sa_handler = end_wait, .sa_flags = SA_RESTART}, NULL);
         story_clock->deadline_ns[thread] = round_up_deadline(next_ns);
+        /* a devnet that is slowed down keeps its times, so that no block comes later */
+        story_clock->can_doze[thread] = slowness == 1 && !is_exact(next_ns);
         int result = call(arguments, &mask);
         (void)await_baton();
         bool woken = story_clock->deadline_ns[thread] == 0;

@@ -40,6 +40,7 @@ HOST_DIMENSIONS_IN_NETWORK: Dimensions = {
         name: HOST_DIMENSIONS[name]
         for name in (
             "output",
+            "catches_up",
             "backups",
             "operator_folders",
             "agent_dir",

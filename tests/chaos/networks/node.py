@@ -252,6 +252,7 @@ class NetworkNode(Node):
         (home / "data/chain.json").unlink(missing_ok=True)
         if self.mark.chain:
             write_chain_file(home, self.mark)
+        self.write_pace()
         self.disks.user.give_tree(home / "data")
         self.peer.chain, self.peer.height, self.peer.has_failed = (
             self.mark.chain,
