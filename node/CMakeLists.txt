@@ -149,6 +149,7 @@ add_library(stagger_node STATIC
     binary/ready.c
     binary/ready_result.c
     binary/ready_queries.c
+    binary/refused.c
     binary/resource.c
     binary/sources.c
     binary/unchanged.c

@@ -393,7 +393,7 @@ static bool check_source_trusted(const struct fetch *fetch, const struct plan_in
 }
 
 bool download_file(const struct fetch *fetch, const struct plan_info_source *from,
-                   int64_t max_bytes, int fd, struct fault *fault)
+                   int64_t max_bytes, int fd, bool *is_whole, struct fault *fault)
 {
     struct transfer transfer = {
         .fetch = fetch, .fd = fd, .max_bytes = max_bytes, .reported_at = time(NULL)};
@@ -401,13 +401,13 @@ bool download_file(const struct fetch *fetch, const struct plan_info_source *fro
     bool local = !strstr(source.url, "://");
     if (!download_listed_checksum(fetch, &source, fault))
         return false;
-    bool good =
+    *is_whole =
         (local || check_source_trusted(fetch, &source, fault)) &&
         begin_checksum(&transfer, source.kind, fault) &&
         (local ? copy_local_file(&transfer, source.url, fault)
                : download_url(&transfer, source.url, is_checksum_enough(fetch, &source), fault)) &&
-        verify_checksum(&transfer, source.checksum, fault) &&
         (fsync(fd) == 0 || disk_fault("it cannot be stored", fault));
+    bool good = *is_whole && verify_checksum(&transfer, source.checksum, fault);
     EVP_MD_CTX_free(transfer.hash);
     return good || fault_within(fault, plan_info_redact_url(source.url).text);
 }
@@ -417,7 +417,8 @@ char *download_text(const struct fetch *fetch, const struct plan_info_source *so
 {
     int OPENED fd = memfd_create("text", MFD_CLOEXEC);
     char *text = fd >= 0 ? calloc(1, TEXT_MAX + 1) : NULL;
-    bool good = text ? download_file(fetch, source, (int64_t)TEXT_MAX, fd, fault) &&
+    bool is_whole;
+    bool good = text ? download_file(fetch, source, (int64_t)TEXT_MAX, fd, &is_whole, fault) &&
                            pread(fd, text, TEXT_MAX, 0) >= 0
                      : fault_set(fault, "memory is short");
     if (good)

@@ -356,13 +356,19 @@ static bool download_into_draft(const struct fetch_draft *draft, struct fault *f
     const struct fetch *fetch = draft->fetch;
     struct plan_info_source source;
     char listed[KEY_MAX];
-    bool lists_none;
+    bool lists_none, is_whole = false;
     int OPENED fd =
         openat(draft->fd, DRAFT_DOWNLOAD, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0)
         return disk_fault(DRAFT_DOWNLOAD, fault);
-    return resolve_source(fetch, &source, &lists_none, fault) &&
-           download_file(fetch, &source, FETCH_BYTES_MAX, fd, fault) &&
+    if (!resolve_source(fetch, &source, &lists_none, fault))
+        return false;
+    if (!download_file(fetch, &source, FETCH_BYTES_MAX, fd, &is_whole, fault)) {
+        if (is_whole && !fetch->is_operators_choice && !fetch->scratch)
+            refused_note_download(draft, fd, &source);
+        return false;
+    }
+    return refused_check_file(draft, fd, &source, fault) &&
            ((unpack_version(fetch, draft->fd, &source, fault) &&
              check_draft_binary(draft, fault)) ||
             fault_within(fault, plan_info_redact_url(source.url).text)) &&

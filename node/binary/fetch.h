@@ -26,6 +26,8 @@
  *      later leaves alone what has been put there in the meantime.
  *   F8 A dry run makes the same draft in a temporary folder, and changes nothing in the tree. It
  *      builds no sources, since that runs programs.
+ *   F9 The latest download that lacked its plan's checksum is remembered, and is refused as the
+ *      operator's file too.
  */
 #ifndef STAGGER_NODE_BINARY_FETCH_H
 #define STAGGER_NODE_BINARY_FETCH_H

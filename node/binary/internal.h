@@ -33,9 +33,19 @@ void draft_remove_abandoned(int tree);
 /* --- download.c: a fault names the URL without user and password --- */
 
 /* Downloads and verifies the source into the empty file `fd`. A source without "://" is a local
- * path: it needs no checksum, but one that is given must match. */
+ * path: it needs no checksum, but one that is given must match. It sets *is_whole once all of it has
+ * come, so that only its checksum can still fail. */
 MUST_CHECK bool download_file(const struct fetch *fetch, const struct plan_info_source *source,
-                              int64_t max_bytes, int fd, struct fault *fault);
+                              int64_t max_bytes, int fd, bool *is_whole, struct fault *fault);
+
+/* Remembers that the open file `fd` has come for the draft's plan, and lacks the checksum of
+ * `source` (refused.c). */
+void refused_note_download(const struct fetch_draft *draft, int fd,
+                           const struct plan_info_source *source);
+/* Checks that the operator's file `fd` is not that download, unless a checksum or --force vouches for
+ * it. */
+MUST_CHECK bool refused_check_file(const struct fetch_draft *draft, int fd,
+                                   const struct plan_info_source *source, struct fault *fault);
 
 /* Downloads a small file as text, which the caller frees. Returns NULL with a fault. */
 char *download_text(const struct fetch *fetch, const struct plan_info_source *source,

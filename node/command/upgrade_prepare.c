@@ -489,7 +489,8 @@ static const struct command_option options[] = {
      "make the same checks and change nothing; print what would be put where, "
      "and the agent's steps at the upgrade",
      .at = offsetof(struct prepare_wishes, dry_run)},
-    {"force", NULL, "put the binary in place even if it fails its try",
+    {"force", NULL,
+     "put the binary in place even if it fails its try, or was refused as a download",
      .at = offsetof(struct prepare_wishes, force)},
     {"stays-down", NULL, "with --height: you have made sure that nothing restarts the node",
      .at = offsetof(struct prepare_wishes, stays_down)},
