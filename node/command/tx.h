@@ -94,9 +94,11 @@ enum tx_consent tx_ask_about_loss(const struct tx_wish *wish);
 bool tx_warn_of_fatal_plan(const struct tx_wish *wish, const struct chain_facts *facts,
                            const struct chain_ballot *ballot,
                            const uint8_t signer[ACCOUNT_ADDRESS_SIZE]);
-/* Asks in a terminal before such a plan is proposed, and prints a refusal. Anything else goes ahead:
- * the validators can still vote or return, and a missing YES would be one more danger. */
-enum tx_consent tx_ask_about_fatal_plan(const struct tx_wish *wish);
+/* Names the proposals that a new one would replace, and returns whether there is one. */
+bool tx_warn_of_open_proposals(const struct tx_wish *wish, const struct chain_facts *facts);
+/* Asks in a terminal whether `condition` holds for the proposal, and prints a refusal. Anything else
+ * goes ahead: the validators can still vote or return, and a missing YES would be one more danger. */
+enum tx_consent tx_ask_before_proposal(const struct tx_wish *wish, const char *condition);
 
 /* --- command/tx_request.c --- */
 

@@ -1,4 +1,6 @@
-/* Says before a proposal or a YES is signed if KIRA's plan would stop the chain for good (tx.h). */
+/* Says before a proposal or a YES is signed if KIRA's plan would stop the chain for good, or
+ * replace a different one (tx.h). */
+#include <inttypes.h>
 #include <string.h>
 
 #include "node/base/name_text.h"
@@ -56,11 +58,26 @@ bool tx_warn_of_fatal_plan(const struct tx_wish *wish, const struct chain_facts 
     return count > 0;
 }
 
-enum tx_consent tx_ask_about_fatal_plan(const struct tx_wish *wish)
+bool tx_warn_of_open_proposals(const struct tx_wish *wish, const struct chain_facts *facts)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < facts->ballot_count; i++) {
+        const struct query_plan *plan = &facts->ballots[i].plan;
+        if (!facts->ballots[i].scheduled && count++ < NAMED_MAX)
+            stderr_say(wish->command,
+                       "note: proposal %" PRIu64 ", for the upgrade %s, %s. The chain has one plan "
+                       "at a time: if both pass, this one replaces it",
+                       plan->proposal, name_shorten(plan->name).text,
+                       plan->vote_over ? "has passed its vote" : "is still in its vote");
+    }
+    return count > 0;
+}
+
+enum tx_consent tx_ask_before_proposal(const struct tx_wish *wish, const char *condition)
 {
     if (wish->request.action != TX_DO_SUBMIT_UPGRADE || wish->dry_run || !prompt_has_terminal())
         return TX_CONSENT_UNASKED;
-    stderr_say(wish->command, "propose it only if you can reach their operators");
+    stderr_say(wish->command, "propose it only if %s", condition);
     if (prompt_ask_to_continue())
         return TX_CONSENT_TYPED;
     stderr_say(wish->command, "nothing was sent");

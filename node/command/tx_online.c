@@ -450,12 +450,27 @@ static bool warn_of_fatal_plan(struct online *online)
     return tx_warn_of_fatal_plan(online->wish, online->facts, ballot, online->account);
 }
 
+/* Warns if this proposal competes with one that has not taken effect yet, and returns whether it
+ * does. The transaction does not depend on that, so it goes ahead if they cannot be read. */
+static bool warn_of_open_proposals(struct online *online)
+{
+    struct fault ignored;
+    if (!online->wish->chain->plans_have_time || online->request->action != TX_DO_SUBMIT_UPGRADE)
+        return false;
+    (void)!session_ask(online->session, CHAIN_PLAN | CHAIN_VOTES, NULL, &ignored);
+    return tx_warn_of_open_proposals(online->wish, online->facts);
+}
+
 /* Prints the notes, and asks the questions that they call for. */
 static enum tx_consent ask_for_consent(struct online *online)
 {
     const bool can_lose = notes_tell(online);
-    const enum tx_consent to_danger =
-        warn_of_fatal_plan(online) ? tx_ask_about_fatal_plan(online->wish) : TX_CONSENT_UNASKED;
+    const bool competes = warn_of_open_proposals(online);
+    enum tx_consent to_danger = TX_CONSENT_UNASKED;
+    if (warn_of_fatal_plan(online))
+        to_danger = tx_ask_before_proposal(online->wish, "you can reach their operators");
+    else if (competes)
+        to_danger = tx_ask_before_proposal(online->wish, "it is to replace that one");
     const enum tx_consent to_loss = can_lose && to_danger != TX_CONSENT_REFUSED
                                         ? tx_ask_about_loss(online->wish)
                                         : TX_CONSENT_UNASKED;

@@ -37,3 +37,10 @@ def test_a_paused_validator_is_named_until_it_has_voted() -> None:
         assert DANGER not in send_as(net, 1, "vote --proposal 1 --option no")
         assert DANGER not in send_as(net, 3, YES)
         assert DANGER not in send_as(net, 2, YES)
+
+
+def test_a_second_proposal_names_the_open_one_and_asks() -> None:
+    with Devnet("kira", 4, "--block-time", "100ms", "--proposal-time", "10m") as net:
+        assert "proposal 1" not in send_as(net, 0, propose(ROLLING))
+        assert run_in_terminal(net, propose(ROLLING), "n") == (REFUSED, True)
+        assert "proposal 1" in send_as(net, 0, propose(ROLLING))
