@@ -13,6 +13,7 @@
 #define RETRY_MS 30000 /* in which a step that has failed once is tried again */
 #define ASK_WHY_MS                                                                                 \
     45000 /* in which the agent reads the plan, its votes and the validator's state */
+#define OWN_RETURN_MS 60000 /* in which the agents abandon a version that exits on their hosts */
 #define RETURN_MS 600000 /* the others open their mempools in groups, before its unpause gets in */
 
 static bool is_same_command(const struct shell_line *one, const struct shell_line *other)
@@ -80,6 +81,19 @@ static bool is_told_by_node(const struct diagnosis *diagnosis, const struct conc
             diagnosis->advice == ADVISE_CHOOSE_SIGNING_STATE);
 }
 
+/* Returns whether the new version fails here, and enough agents can lead the network back without
+ * their operators if it does on their hosts too. */
+static bool might_return_by_itself(const struct upgrade_report *upgrade)
+{
+    const struct report_power *power = &upgrade->ladder.power;
+    const enum halt_way_back way_back = upgrade->facts.way_back;
+    if (upgrade->subject != REPORT_LADDER || upgrade->facts.is_return ||
+        upgrade->diagnosis.situation != SITUATION_VERSION_FAILS)
+        return false;
+    return (way_back == RETURN_UNCALLED || way_back == RETURN_CALLED) &&
+           !upgrade->ladder.awaits_consent && power->returning >= power->needed;
+}
+
 static void report_situation(const struct agent *agent, const struct upgrade_report *upgrade,
                              struct concerns *all)
 {
@@ -97,6 +111,8 @@ static void report_situation(const struct agent *agent, const struct upgrade_rep
         concern->since_ms = agent_now().ms - upgrade->facts.halted_ms;
     if (diagnosis->advice == ADVISE_MEND_STEP && upgrade->subject == REPORT_LADDER)
         concern->settle_ms = RETRY_MS;
+    if (might_return_by_itself(upgrade))
+        concern->settle_ms = OWN_RETURN_MS;
     bool has_failed_before =
         upgrade->facts.known >= SITUATION_LACKING && upgrade->facts.known <= SITUATION_CANNOT_VOTE;
     if (has_failed_before && diagnosis->level == DIAGNOSIS_INFO)

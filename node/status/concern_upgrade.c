@@ -237,7 +237,9 @@ static void check_upgrade_plan(const struct agent *agent, const struct upgrade_r
                   settings_chain(agent->settings)->plans_have_time;
     bool known = agent->turn.started && facts->plan_at.known && !passes;
     bool stands = situation_is_chain_halted(agent, HALT_LIKELY) || plan->tells_halt;
-    concern_mark_known(all, MESSAGE_UNREADY, stands && situation_is_host_cured(agent, plan));
+    concern_mark_known(all, MESSAGE_UNREADY,
+                       plan->ladder.makes_blocks ||
+                           (stands && situation_is_host_cured(agent, plan)));
     if (halt_has_network_left(agent))
         return; /* that is the node's concern */
     if (!stands && known) {
