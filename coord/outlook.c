@@ -45,6 +45,14 @@ void outlook_count(struct outlook_tally *tally, enum outlook_part part, int64_t 
         tally->most_power = power;
 }
 
+uint32_t outlook_count_staying(const struct outlook_tally *tally)
+{
+    uint32_t count = 0;
+    for (enum outlook_part part = 0; part < OUTLOOK_PART_COUNT; part++)
+        count += outlook_get_share(part) != OUTLOOK_SHARE_NONE ? tally->count[part] : 0;
+    return count;
+}
+
 static int64_t sum_power(const struct outlook_tally *tally, enum outlook_share share)
 {
     int64_t sum = 0;
@@ -67,11 +75,13 @@ struct outlook outlook_decide(const struct outlook_tally *tally)
     /* CometBFT can neither remove a validator that is not in the set, nor the last one. */
     outlook.is_fatal = tally->count[OUTLOOK_BLOCKING] > 0 ||
                        (outlook.total == 0 && tally->count[OUTLOOK_LEAVING] > 0);
+    outlook.is_below_minimum =
+        tally->count[OUTLOOK_LEAVING] > 0 && outlook_count_staying(tally) < tally->min_validators;
     bool has_too_few = outlook.lacking > 0 && outlook.ready + outlook.unknown < outlook.needed;
     if (outlook.is_fatal || has_too_few)
         outlook.answer = OUTLOOK_WILL_NOT;
     else if (outlook.ready >= outlook.needed && !tally->are_votes_unknown &&
-             !tally->awaits_rehearsal)
+             !tally->awaits_rehearsal && !outlook.is_below_minimum)
         outlook.answer = OUTLOOK_WILL_CONTINUE;
     return outlook;
 }
@@ -88,6 +98,8 @@ enum outlook_alert outlook_choose_alert(const struct outlook *outlook,
         return OUTLOOK_QUIET;
     if (outlook->answer == OUTLOOK_WILL_NOT)
         return outlook_is_page_due(timing) ? OUTLOOK_PAGE : OUTLOOK_WARN;
+    if (outlook->is_below_minimum)
+        return OUTLOOK_WARN;
     if (outlook->ready + outlook->trying >= outlook->needed)
         return OUTLOOK_QUIET;
     bool is_near = timing->expects_reports && timing->left_ms < OUTLOOK_DOUBT_MS;
@@ -180,10 +192,9 @@ const char *outlook_describe_count(const struct outlook_tally *tally, char text[
 {
     const struct outlook outlook = outlook_decide(tally);
     bool is_by_power = tally->least_power != tally->most_power;
-    int64_t ready = tally->count[OUTLOOK_READY], all = 0, total = is_by_power ? outlook.total : 0;
+    int64_t ready = tally->count[OUTLOOK_READY], total = is_by_power ? outlook.total : 0;
+    const int64_t all = outlook_count_staying(tally);
     char power[60] = "", margin[40] = "none to spare", amount[AMOUNT_MAX];
-    for (enum outlook_part part = 0; part < OUTLOOK_PART_COUNT; part++)
-        all += outlook_get_share(part) != OUTLOOK_SHARE_NONE ? tally->count[part] : 0;
     int64_t needed = is_by_power ? outlook.needed : 2 * all / 3 + 1;
     int64_t spare = (is_by_power ? outlook.ready : ready) - needed;
     if (is_by_power)

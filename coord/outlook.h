@@ -13,6 +13,7 @@
  *   O3 a rehearsal that has not ended only turns "enough" into "not known", with no alert.
  *   O4 a host whose binary gets its first try needs no person, so it causes no alert either.
  *   O5 for a fork, only the hosts of one release add up, with those whose release is not known.
+ *   O6 the answer is never "enough" if missing votes take the set below min_validators.
  */
 #ifndef STAGGER_COORD_OUTLOOK_H
 #define STAGGER_COORD_OUTLOOK_H
@@ -62,6 +63,7 @@ struct outlook_validator {
 struct outlook_tally {
     int64_t power[OUTLOOK_PART_COUNT];
     uint32_t count[OUTLOOK_PART_COUNT];
+    uint64_t min_validators; /* the chain's; 0: it has none */
     bool are_votes_unknown;
     bool awaits_rehearsal;           /* this host's first one with the new binary has not ended */
     int64_t least_power, most_power; /* of one validator in the set after the halt */
@@ -80,6 +82,8 @@ enum outlook_answer { OUTLOOK_NOT_KNOWN, OUTLOOK_WILL_CONTINUE, OUTLOOK_WILL_NOT
 struct outlook {
     enum outlook_answer answer;
     bool is_fatal; /* the chain stops for good, whatever the hosts do after the halt */
+    bool
+        is_below_minimum; /* without those that the chain will pause, too few validators are left */
     /* These are sums of voting power in the set after the halt. */
     int64_t total, needed, ready, lacking, unknown;
     int64_t trying; /* a part of `unknown` */
@@ -96,6 +100,8 @@ enum outlook_alert { OUTLOOK_QUIET, OUTLOOK_WARN, OUTLOOK_PAGE };
 
 enum outlook_part outlook_classify(const struct outlook_validator *validator);
 enum outlook_share outlook_get_share(enum outlook_part part);
+/* Returns how many validators are in the set after the halt. */
+uint32_t outlook_count_staying(const struct outlook_tally *tally);
 void outlook_count(struct outlook_tally *tally, enum outlook_part part, int64_t power);
 struct outlook outlook_decide(const struct outlook_tally *tally);
 

@@ -98,7 +98,7 @@ static const struct {
     [REASON_BY_UPGRADE] =
         {"by-upgrade",
          "the chain paused this validator at an upgrade because it had not voted YES; it returns "
-         "by itself once its node runs that version: `stagger upgrade go`"},
+         "by itself once its node follows the chain"},
     [REASON_NOTHING] = {"nothing",
                         "no restart and no pause is waiting: there is nothing to cancel"},
     [REASON_IN_NO_BLOCK] =

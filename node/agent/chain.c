@@ -379,7 +379,10 @@ void agent_chain_beat(struct agent *agent)
         agent_tell_node(agent);
     if (agent->core.plan.height.n > 0 || agent->node.agreed.height > 0)
         agent_tell_plan(agent); /* who is ready changes without a block */
-    if (now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
+    const bool might_have_voted =
+        is_own_vote_awaited(agent) && agent->follow.block_seen_ms > agent->queries.plan_asked_ms;
+    if (might_have_voted ||
+        now_ms - agent->queries.plan_asked_ms >= (hurries ? PLAN_HASTE_MS : PLAN_MS))
         agent_ask_plan(agent);
     if (!agent->follow.halted) /* no vote goes on, and the upgrade needs the node */
         proposals_refresh(agent->chain, !can_act);

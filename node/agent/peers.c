@@ -278,7 +278,7 @@ static void put_progress(const struct agent *agent, struct record *record)
     struct agent_peers *peers = agent->peers;
     if (zclock_mono() - peers->progress_ms >= PROGRESS_MS) {
         struct upgrade_report upgrade;
-        report_collect(agent, &upgrade);
+        report_collect_with_rolling(agent, &upgrade);
         peers->progress = progress_describe_host(agent, &upgrade);
         peers->progress_ms = zclock_mono();
         report_release(&upgrade);

@@ -92,7 +92,7 @@ static bool is_confirmed(const struct agent *agent, const struct upgrade_report 
 {
     const bool needs_confirmation =
         *report->time && report->subject != REPORT_UNMANAGED &&
-        report->turn != REPORT_TURN_NEEDLESS &&
+        report->turn != REPORT_TURN_NEEDLESS && report->turn != REPORT_TURN_HELD &&
         settings_choice(agent->settings, SETTING_UPGRADE_MODE) == UPGRADE_ASK;
     return needs_confirmation && !report->asks;
 }

@@ -237,6 +237,9 @@ static json_t *describe_jail(const struct agent *agent)
     int64_t left = agent_misses_left(agent);
     if (agent_is_follower(agent))
         return json_string("there is no risk of jail: this node is not a validator");
+    if (!settings_watches_only(agent->settings) && vitals_does_halt_stand(&agent->vitals))
+        return json_string(
+            "the validator stays in the set, and misses no blocks while the halt lasts");
     if (!settings_watches_only(agent->settings))
         return json_string("there is no risk of jail while the validator is paused for its turn");
     if (left < 0)

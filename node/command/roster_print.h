@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 /* Prints the rows, indented, and counts those that are folded. It prints nothing without a row. */
-void roster_print(FILE *out, const json_t *roster);
+/* `told` is the upgrade that the lines above the table are about, or "". */
+void roster_print(FILE *out, const json_t *roster, const char *told);
 
 #endif

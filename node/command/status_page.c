@@ -319,6 +319,11 @@ static void print_checklist(struct status_printer *printer)
         if (row && !checklist_is_task(row))
             print_row(out, status_json, row);
     }
+    const char *proposed = in_text(json_object_get(status_json, "proposed"), "name");
+    if (*proposed && *in_text(checklist, "time") &&
+        strcmp(in_text(checklist, "phase"), "ahead") == 0)
+        status_print_line(out, "proposed", "%s is being voted on; `stagger chain plan` shows it",
+                          proposed);
 }
 
 /* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning

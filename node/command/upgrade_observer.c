@@ -319,7 +319,8 @@ static void add_outlook(const struct node_view *view, json_t *object)
         (void)!session_ask(view->session, CHAIN_PROPERTIES, NULL, &ignored);
     struct prospect prospect = prospect_collect_from_node(view->facts, (struct instant){now_ms()});
     json_set(object, "outlook", prospect_build_json(&prospect));
-    json_set(object, ROSTER_KEY, roster_build_from_node(view->facts));
+    json_set(object, ROSTER_KEY,
+             view->by_height ? json_null() : roster_build_from_node(view->facts));
     prospect_free(&prospect);
 }
 

@@ -182,7 +182,9 @@ static void print_status_body(FILE *out, const json_t *status, const json_t *che
     print_halt(out, status);
     print_labeled_line(out, "host", "%s", in_text(status, "reboot"));
     print_trial_and_node_problems(out, status);
-    roster_print(out, json_object_get(status, ROSTER_KEY));
+    const char *told = in_text(json_object_get(status, "upgrade"), "name");
+    roster_print(out, json_object_get(status, ROSTER_KEY),
+                 *told ? told : in_text(checklist, "name"));
 }
 
 /* Prints the heading: the upgrade's name and when it is due. */

@@ -46,7 +46,7 @@ const char *reason_get_cause(const struct agent_reason *why)
         [REASON_AT_WORK] = "this validator is paused for work by hand",
         [REASON_BY_UPGRADE] =
             "the chain paused this validator at an upgrade because it had not voted YES; it "
-            "returns by itself once its node runs that version"};
+            "returns by itself once its node follows the chain"};
     for (enum coord_reason reason = 0; advice_exists(why->steps) && reason < REASON_COUNT; reason++)
         if (causes[reason] && strcmp(why->code, coord_reason_code(reason)) == 0)
             return causes[reason];

@@ -85,7 +85,7 @@ static struct agent_reason explain_node_state(const struct agent *agent, const c
 static struct agent_reason explain_pause_by_upgrade(const struct agent *agent, bool lasts)
 {
     const struct settings *settings = agent->settings;
-    bool installed = agent->core.own.upgraded;
+    bool installed = agent->core.own.upgraded && !*agent->node.missed;
     bool by_hand = settings_choice(settings, SETTING_UPGRADE_MODE) == UPGRADE_OFF ||
                    !runtime_driver(settings)->starts;
     const struct advice step =

@@ -130,8 +130,9 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
         [REPORT_TURN_MISSED] =
             {ROW_OPEN, "late",
              "the chain has halted for it, and the others have continued without this node"},
-        [REPORT_TURN_FAILED] = {ROW_TASK, "failed",
-                                "its turn failed; a new one needs a version that works"},
+        [REPORT_TURN_FAILED] =
+            {ROW_TASK, "failed",
+             "its turn failed or was undone; a new one needs a version that works"},
         [REPORT_TURN_DONE] = {ROW_OK, "ok", "it was installed here in its turn"},
         [REPORT_TURN_NEEDLESS] = {ROW_OK, "ok", "the node does not change"}};
     const struct wording *turn = &turns[facts->upgrade->turn];
@@ -141,6 +142,8 @@ static void add_install_row(const struct checklist_facts *facts, json_t *rows)
     if (*facts->by_hand) {
         row_add(rows, "install", is_unchecked ? ROW_TASK : ROW_OPEN, "by hand", "%s",
                 facts->by_hand);
+    } else if (facts->upgrade->turn == REPORT_TURN_AWAITS_TRIAL) {
+        row_add(rows, "install", ROW_OPEN, "waits", "%s", facts->upgrade->first_trial.text);
     } else if (turn->state) {
         char line[SHELL_TEXT_MAX];
         bool has_way = turn->level == ROW_TASK && *shell_write_line(&facts->remedy, line);
@@ -221,6 +224,8 @@ static void add_arming_row(const struct checklist_facts *facts, json_t *rows)
 
 static void add_confirmation_row(const struct checklist_facts *facts, json_t *rows)
 {
+    if (facts->upgrade->turn == REPORT_TURN_HELD)
+        return;
     if (facts->upgrade->asks)
         row_set_command(row_add(rows, "confirmation", ROW_TASK, "missing",
                                 "the upgrade does not start here without it"),

@@ -77,10 +77,11 @@ struct checklist_facts {
 
     bool has_outlook;
     enum outlook_answer outlook;
-    bool awaits_tries; /* only those keep the network's answer from being known */
-    uint32_t sentries; /* on which this node depends, and of which nothing is known */
-    bool is_hidden;    /* its agent gossips only with its seeds, */
-    uint32_t seeds;    /* of which so many answer */
+    bool is_below_minimum; /* of validators, after the upgrade */
+    bool awaits_tries;     /* only those keep the network's answer from being known */
+    uint32_t sentries;     /* on which this node depends, and of which nothing is known */
+    bool is_hidden;        /* its agent gossips only with its seeds, */
+    uint32_t seeds;        /* of which so many answer */
     struct checklist_finding network;
     json_t *causes; /* sentences that name the validators to call; owned, or NULL */
 

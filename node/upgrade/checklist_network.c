@@ -55,6 +55,8 @@ static void add_outlook_row(const struct checklist_facts *facts, json_t *rows)
         row = row_add(rows, "network", ROW_OK, "ok", "%s", reason);
     else if (facts->outlook == OUTLOOK_WILL_NOT)
         row = row_add(rows, "network", ROW_TASK, "not ready", "%s", reason);
+    else if (facts->is_below_minimum)
+        row = row_add(rows, "network", ROW_OPEN, "too few", "%s", reason);
     else
         row = row_add(rows, "network", ROW_OPEN,
                       facts->awaits_tries ? "not known yet" : "not known", "%s", reason);

@@ -83,7 +83,8 @@ static void describe_rolling(const struct agent *agent, struct checklist_facts *
     bool has_image = rolling_needs_image(agent);
     if (is_pending && rolling_is_ready(agent, &needs) && rolling_is_allowed(agent))
         needs = rolling_get_lasting_refusal(agent);
-    facts->needs_no_binary = !has_image && !rolling_needs_binary(agent);
+    facts->needs_no_binary = (!has_image && !rolling_needs_binary(agent)) ||
+                             (rolling_hold_is_on(agent) && facts->upgrade->binary != READY_OK);
     facts->needs_confirmation = is_pending && upgrade_mode(agent) == UPGRADE_ASK;
     if (has_image)
         describe_turn_image(agent, facts);
@@ -199,22 +200,27 @@ static void describe_network(const struct agent *agent, struct checklist_facts *
         facts->outlook = prospect_get_answer(&prospect);
         if (facts->outlook == OUTLOOK_WILL_NOT || prospect.is_needed_back)
             facts->network.command = prospect_advise_on_plan(&prospect);
+        facts->is_below_minimum =
+            prospect.outlook.is_below_minimum && !prospect.timing.is_vote_open;
         facts->awaits_tries = prospect_awaits_tries(&prospect);
         facts->causes = prospect_list_causes(&prospect);
     }
     prospect_free(&prospect);
 }
 
-/* Returns KIRA's scheduled or proposed plan with this name, or NULL. */
-static const struct query_plan *find_named_plan(const struct agent *agent, const char *name)
+/* Returns KIRA's scheduled or proposed plan that the report is about, or NULL. */
+static const struct query_plan *find_named_plan(const struct agent *agent,
+                                                const struct upgrade_report *upgrade)
 {
+    const char *name = upgrade->name;
     const struct chain_facts *facts = agent_facts(agent);
     if (!agent->upgrade->timed)
         return NULL;
-    if (facts->next.present && strcmp(facts->next.name, name) == 0)
+    if (facts->next.present && !upgrade->is_proposed && strcmp(facts->next.name, name) == 0)
         return &facts->next;
     for (uint32_t i = 0; i < facts->ballot_count; i++)
-        if (strcmp(facts->ballots[i].plan.name, name) == 0)
+        if (strcmp(facts->ballots[i].plan.name, name) == 0 &&
+            !(upgrade->is_proposed && facts->ballots[i].scheduled))
             return &facts->ballots[i].plan;
     return NULL;
 }
@@ -223,7 +229,7 @@ void checklist_add_host_facts(const struct agent *agent, struct checklist_facts 
 {
     const struct upgrade_report *upgrade = facts->upgrade;
     const char *name = upgrade->name;
-    const struct query_plan *plan = find_named_plan(agent, name);
+    const struct query_plan *plan = find_named_plan(agent, upgrade);
     *facts->obstacle = '\0';
     if (plan && facts->phase == CHECKLIST_PROPOSED)
         facts->kind = chain_upgrade_kind(plan);
@@ -266,6 +272,6 @@ void checklist_add_own_facts(const struct agent *agent, struct checklist_facts *
     facts->loss_step = loss_advise(agent);
     json_decref(loss);
     checklist_add_host_facts(agent, facts);
-    describe_vote(agent, find_named_plan(agent, facts->upgrade->name), facts);
+    describe_vote(agent, find_named_plan(agent, facts->upgrade), facts);
     describe_network(agent, facts);
 }

@@ -14,7 +14,7 @@
  *     supervised.c   adds what it needs with the drivers docker, systemd and command
  *     agreed*.c      makes the node halt at a height for which the chain has no plan (agreed.h)
  *     versions.c     knows where each driver has its versions (versions.h)
- *     rolling_hold.c  holds a rolling upgrade that has failed on other hosts (rolling_hold.h)
+ *     rolling_hold.c  lets one validator at a time try a rolling upgrade (rolling_hold.h)
  *     plan_requests.c  ends the requests of a plan that is cancelled or changed
  *     rolling.c      upgrades in turns, while the chain continues
  *     missed_switch.c  finds the upgrade at which the node has halted without the others
@@ -32,6 +32,7 @@
 #ifndef STAGGER_NODE_UPGRADE_INTERNAL_H
 #define STAGGER_NODE_UPGRADE_INTERNAL_H
 
+#include "coord/spread.h"
 #include "node/base/argv.h"
 #include "node/base/watch.h"
 #include "node/binary/image_watch.h"
@@ -367,6 +368,17 @@ enum rolling_stage {
     ROLLING_GONE,    /* the chain has withdrawn it */
 };
 
+/* How the rolling upgrade's turn stands to the other validators (rolling_hold.c). */
+struct rolling_wait {
+    struct spread_tally tally; /* its plan is 0 while there is nothing to decide */
+    struct spread_turn turn;
+    enum spread_answer answer;
+    enum coord_reason obstacle;     /* of SPREAD_CANNOT_GO */
+    uint8_t first[ADDRESS_SIZE];    /* the validator of SPREAD_AWAITS_FIRST */
+    json_t *spent;                  /* the milliseconds of each validator, by its address */
+    int64_t decided_ms, unsaved_ms; /* zclock_mono(); how much of `spent` no note has */
+};
+
 struct upgrade_rolling {
     char name[RUNTIME_TARGET_MAX];      /* "": there is no such plan */
     char withdrawn[RUNTIME_TARGET_MAX]; /* its name instead, while the stage is ROLLING_GONE */
@@ -380,7 +392,7 @@ struct upgrade_rolling {
     int64_t again_ms;
     struct fault refusal; /* of the latest request for its turn; "": none */
     uint32_t refusals;    /* in a row */
-    bool is_held;         /* by the failures of others */
+    struct rolling_wait wait;
 };
 
 /* Returns the fingerprint of the rolling upgrade's plan. */
@@ -405,6 +417,8 @@ bool rolling_has_withdrawn_binary(const struct agent *agent);
 /* Saves a new rolling upgrade, as the chain reports, and checks the disk space for the backup while
  * one is pending. */
 void rolling_prepare(struct agent *agent);
+/* Saves that the turn for the rolling upgrade is requested, if it is, and returns whether it is. */
+bool rolling_note_request(struct agent *agent);
 /* Requests the turn for the rolling upgrade once it is confirmed and ready, and saves that it is
  * requested. If the operator cancels that turn, it needs a new confirmation. */
 void rolling_request_if_due(struct agent *agent);
@@ -447,13 +461,28 @@ void rolling_outcome_note_stop(struct agent *agent);
 void rolling_outcome_poll(struct agent *agent);
 /* Returns the latest result, which can be that of an earlier plan. */
 struct record_outcome rolling_outcome_get(const struct plan_notes *notes);
+/* Returns whether a turn has stopped the node for the rolling upgrade, and has no result yet. */
+bool rolling_outcome_is_open(const struct agent *agent);
+/* Returns whether this host has undone the rolling upgrade's version, and is not trying it again. */
+bool rolling_outcome_is_undone(const struct agent *agent);
+/* Returns the result that the latest turn for a plan of this name and time has had here. */
+enum spread_result rolling_outcome_find(const struct agent *agent, const char *name,
+                                        int64_t time_s);
+/* Remembers the start of the prepared binary's SHA-256, which is not followed from its turn on. */
+void rolling_outcome_note_binary(struct agent *agent);
+/* Writes that start, and leaves `binary` as it is if none is remembered for the rolling upgrade. */
+void rolling_outcome_recall_binary(const struct agent *agent, uint8_t binary[RECORD_BINARY_SIZE]);
 /* Returns why that turn was undone, in words that are only for this host's operator, or "". */
 const char *rolling_outcome_get_words(const struct plan_notes *notes);
 
 /* --- rolling_hold.c --- */
 
-/* Decides whether the rolling upgrade is held, and if so takes its turn out of the queue. */
+/* Decides whether the rolling upgrade's turn has to wait, and if so takes it out of the queue. */
 void rolling_hold_poll(struct agent *agent);
+/* Returns what this agent tells the others of the rolling upgrade, or else of an earlier one. */
+struct record_outcome rolling_hold_describe_own(const struct agent *agent);
+/* Describes the wait for the first trial. Returns false if the turn does not wait for that. */
+bool rolling_hold_describe_wait(const struct agent *agent, struct report_first_trial *wait);
 
 /* --- prospect.c --- */
 

@@ -7,7 +7,9 @@
  *     previous    a mended build of the old version, brought during a halt     old_version.c
  *     installed   a rolling plan whose version was installed                   rolling_installed.c
  *     tried, outcome   the turn for such a version, and its result               rolling_outcome.c
+ *     binary      the start of that version's SHA-256                          rolling_outcome.c
  *     heard       what the others have reported of it                           rolling_hold.c
+ *     spent       for how long each validator has come first for its trial      rolling_hold.c
  *     tagged      the image that has the tag of the scheduled plan             prepared_image.c
  *     halt        since when a halt and its situation have lasted             situation_watch.c
  *     accepted    the plans whose loss the operator has accepted               loss.c

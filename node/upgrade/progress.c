@@ -40,6 +40,7 @@ static enum progress_stage classify_turn(const struct agent *agent,
     const bool is_out = memory->state >= COORD_PAUSING && memory->state <= COORD_OFFLINE;
     switch (upgrade->turn) {
     case REPORT_TURN_WAITS:
+    case REPORT_TURN_AWAITS_TRIAL:
     case REPORT_TURN_MISSED:
         return classify_wait(upgrade);
     case REPORT_TURN_HELD:
@@ -72,6 +73,10 @@ struct host_failure progress_find_failure(const struct agent *agent,
     if (upgrade->binary == READY_UNFIT)
         return (struct host_failure){HOST_CAUSE_UNFIT_BINARY,
                                      ready_get_reason(agent->upgrade->program.ready)};
+    if (upgrade->turn == REPORT_TURN_FAILED && rolling_outcome_is_undone(agent))
+        return (struct host_failure){
+            host_cause_read_code(rolling_outcome_get(&agent->upgrade->notes).error),
+            rolling_outcome_get_words(&agent->upgrade->notes)};
     if (upgrade->turn == REPORT_TURN_FAILED && !*of_turn && *agent->node.failure)
         return (struct host_failure){HOST_CAUSE_TURN, agent->node.failure};
     if (upgrade->turn == REPORT_TURN_FAILED)
@@ -113,6 +118,8 @@ struct record_progress progress_describe_host(const struct agent *agent,
                                        .marks = collect_marks(agent, upgrade, stage)};
     if (digest)
         memcpy(progress.binary, digest, sizeof progress.binary);
+    else if (upgrade->subject == REPORT_SETTLED)
+        rolling_outcome_recall_binary(agent, progress.binary);
     host_cause_write_code(progress_find_failure(agent, upgrade).cause, progress.error);
     return progress;
 }
@@ -120,7 +127,10 @@ struct record_progress progress_describe_host(const struct agent *agent,
 const char *progress_get_running_version(const struct agent *agent)
 {
     const char *name = vitals_get_version(&agent->vitals);
-    if (!*name && agent->runtime)
+    /* A folder's name would seem to be a different version than the one that others report. */
+    const bool is_being_asked = settings_chain(agent->settings)->plans_have_time &&
+                                agent->vitals.run.answers && !agent->vitals.run.has_told_version;
+    if (!*name && agent->runtime && !is_being_asked)
         name = runtime_installed(agent->runtime);
     return text_is_word(name) && !strpbrk(name, "/=@") ? name : "";
 }

@@ -134,6 +134,18 @@ static int64_t estimate_phase_ms(uint64_t seconds, uint64_t blocks, int64_t bloc
     return by_time_ms > by_blocks_ms ? by_time_ms : by_blocks_ms;
 }
 
+static uint64_t get_minimum(const struct chain_facts *facts)
+{
+    return facts->properties_at.known ? facts->properties.min_validators : 0;
+}
+
+/* Returns whether the missing votes alone are a danger, even for a plan without a halt. */
+static bool do_votes_matter(const struct prospect *prospect)
+{
+    const struct outlook outlook = outlook_decide(&prospect->tally);
+    return outlook.is_fatal || (outlook.is_below_minimum && !prospect->timing.is_vote_open);
+}
+
 static int64_t estimate_cancellation_ms(const struct chain_facts *facts, int64_t block_ms)
 {
     const struct query_properties *rules = &facts->properties;
@@ -217,6 +229,7 @@ static void collect_at_time(const struct agent *agent, struct prospect *prospect
         return;
     prospect->cancellation = cancellation && !cancellation->vote_over ? cancellation->proposal : 0;
     prospect->tally.are_votes_unknown = !ballot || !facts->records_at.known;
+    prospect->tally.min_validators = get_minimum(facts);
     if (has_reports)
         add_voters(agent, prospect);
     add_records(agent, ballot, !has_reports, prospect);
@@ -229,7 +242,7 @@ static void collect_at_time(const struct agent *agent, struct prospect *prospect
     /* A rolling plan needs no host at its time, but the chain pauses validators for it too. */
     if (has_reports)
         prospect->name = halt->kept.name;
-    else if (plan_get_method(plan) == METHOD_HALT || outlook_decide(&prospect->tally).is_fatal)
+    else if (plan_get_method(plan) == METHOD_HALT || do_votes_matter(prospect))
         prospect->name = plan->name;
 }
 
@@ -310,6 +323,7 @@ static void add_votes_from_node(const struct chain_facts *facts, struct prospect
 {
     const struct chain_ballot *ballot = plan_find_ballot(facts, &facts->next);
     prospect->tally.are_votes_unknown = !ballot;
+    prospect->tally.min_validators = get_minimum(facts);
     for (uint32_t i = 0; ballot && i < facts->record_count; i++) {
         const struct query_record *record = &facts->records[i];
         const struct outlook_validator validator = {
@@ -345,7 +359,7 @@ struct prospect prospect_collect_from_node(const struct chain_facts *facts, stru
             add_votes_from_node(facts, &prospect);
     }
     prospect.outlook = outlook_decide(&prospect.tally);
-    if (!prospect.has_time || plan_get_method(plan) == METHOD_HALT || prospect.outlook.is_fatal)
+    if (!prospect.has_time || plan_get_method(plan) == METHOD_HALT || do_votes_matter(&prospect))
         prospect.name = plan->name;
     return prospect;
 }

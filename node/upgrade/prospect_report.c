@@ -111,10 +111,24 @@ static bool rests_on_rehearsal(const struct prospect *prospect)
 bool prospect_awaits_tries(const struct prospect *prospect)
 {
     const struct outlook *outlook = &prospect->outlook;
+    if (outlook->is_below_minimum)
+        return false;
     if (rests_on_rehearsal(prospect))
         return prospect->tally.awaits_rehearsal;
     return !prospect->timing.is_vote_open && outlook->answer == OUTLOOK_NOT_KNOWN &&
            outlook->ready + outlook->trying >= outlook->needed;
+}
+
+static void write_lack_of_validators(FILE *out, const struct prospect *prospect)
+{
+    char count[OUTLOOK_TEXT_MAX];
+    fprintf(out,
+            "the chain pauses those without a YES, which leaves %" PRIu32
+            " in the set, fewer than its min_validators of %" PRIu64
+            ": no one gets a turn until they are back",
+            outlook_count_staying(&prospect->tally), prospect->tally.min_validators);
+    if (prospect_can_hear_reports(prospect))
+        fprintf(out, "; of the rest, %s", outlook_describe_count(&prospect->tally, count));
 }
 
 static void write_grounds(FILE *out, const struct prospect *prospect)
@@ -126,6 +140,8 @@ static void write_grounds(FILE *out, const struct prospect *prospect)
         fputs("its vote is still open", out);
     else if (outlook->is_fatal)
         fputs("the chain will stop for good", out);
+    else if (outlook->is_below_minimum && outlook->answer != OUTLOOK_WILL_NOT)
+        write_lack_of_validators(out, prospect);
     else if (prospect->lacks_agent)
         fputs("a node cannot tell which hosts are ready; `stagger upgrade status` next to an agent "
               "can",
@@ -136,7 +152,8 @@ static void write_grounds(FILE *out, const struct prospect *prospect)
         fputs(outlook_describe_count(&prospect->tally, count), out);
     if (rests_on_rehearsal(prospect) && *prospect->untried.text)
         fprintf(out, "; but %s", prospect->untried.text);
-    if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN || is_early)
+    if (!prospect->is_scheduled || outlook->answer != OUTLOOK_NOT_KNOWN || is_early ||
+        outlook->is_below_minimum)
         return;
     if (prospect->lacks_gossip)
         fputs("; this agent hears no reports, since its gossip is off", out);

@@ -9,6 +9,7 @@
 #include "node/upgrade/hindrance.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/readiness.h"
+#include "node/upgrade/rolling_hold.h"
 #include "node/binary/plan_info.h"
 #include "node/binary/unchanged.h"
 
@@ -66,12 +67,18 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
     const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     char text[UPGRADE_TEXT_MAX], *when = report->time;
     const char *needs, *unused;
-    bool ready = rolling_is_ready(agent, &needs), asks = !rolling_is_allowed(agent);
+    bool ready = rolling_is_ready(agent, &needs), is_held = rolling_hold_is_on(agent);
+    const bool asks = !rolling_is_allowed(agent) && !is_held;
     const char *state = "not ready: ";
     bool is_refused = ready && !asks && *rolling->refusal.text;
+    const bool awaits_trial =
+        ready && !asks && !is_refused && rolling_hold_describe_wait(agent, &report->first_trial);
 
-    if (ready && rolling->is_held) {
+    if (is_held) {
         state = "held, since other validators have undone it";
+        needs = "";
+    } else if (awaits_trial) {
+        state = report->first_trial.text;
     } else if (is_refused) {
         needs = rolling_get_lasting_refusal(agent);
         state = *needs ? state : "its turn was refused, and is requested again";
@@ -87,7 +94,9 @@ static void fill_rolling(const struct agent *agent, struct upgrade_report *repor
              when, *agent->node.missed ? ", and the others have continued without this node" : "",
              state, needs);
     report->turn = ready && !asks && !is_refused ? REPORT_TURN_REQUESTED : REPORT_TURN_WAITS;
-    if (rolling->is_held)
+    if (awaits_trial)
+        report->turn = REPORT_TURN_AWAITS_TRIAL;
+    if (is_held)
         report->turn = REPORT_TURN_HELD;
     if (*agent->node.missed)
         report->turn = REPORT_TURN_MISSED;
@@ -112,9 +121,14 @@ static struct turn_state find_turn_state(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     const struct request *request = next_binary_find_request(agent);
-    if (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE)
+    const bool is_undone = rolling_outcome_is_undone(agent);
+    if (is_undone && request && request->stage != REQUEST_FAILED)
+        return (struct turn_state){REPORT_TURN_FAILED,
+                                   "its version was rolled back here; `stagger reboot --to` "
+                                   "installs it again"};
+    if (!is_undone && (m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE))
         return (struct turn_state){REPORT_TURN_REQUESTED, "its turn is requested, or in progress"};
-    if (request ? request->stage == REQUEST_FAILED : m->failed)
+    if (is_undone || (request ? request->stage == REQUEST_FAILED : m->failed))
         return (struct turn_state){REPORT_TURN_FAILED,
                                    "its turn failed: `stagger explain` shows why, "
                                    "and `stagger reboot --to` requests the next one"};
@@ -123,9 +137,9 @@ static struct turn_state find_turn_state(const struct agent *agent)
 
 /* Describes a rolling upgrade with nothing left to request: its turn is requested or over, or
  * the operator installs all of it. Returns false if there is none. */
-static bool fill_settled(const struct agent *agent, struct upgrade_report *report)
+static bool fill_settled(const struct agent *agent, const struct query_plan *plan,
+                         struct upgrade_report *report)
 {
-    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
     char text[UPGRADE_TEXT_MAX], when[TURNS_TIME_MAX];
     if (!plan || upgrade_mode(agent) == UPGRADE_OFF)
         return false;
@@ -229,6 +243,23 @@ static void fill_height(const struct agent *agent, struct upgrade_report *report
     report->risks_jail = at_height_risks_jail(agent);
 }
 
+/* Returns whether this host's turn for the rolling plan, or its trial, is still to end. */
+static bool is_rolling_under_way(const struct agent *agent)
+{
+    return *agent->upgrade->rolling.name &&
+           (find_turn_state(agent).code == REPORT_TURN_REQUESTED || rolling_outcome_is_open(agent));
+}
+
+/* Describes a scheduled rolling plan with nothing left to request, or a proposal. The proposal comes
+ * first once this host is through with the plan. Returns false if there is neither. */
+static bool fill_settled_or_proposal(const struct agent *agent, struct upgrade_report *report)
+{
+    const struct query_plan *plan = plan_find_scheduled(agent, METHOD_ROLLING);
+    if (plan && is_rolling_under_way(agent))
+        return fill_settled(agent, plan, report) || fill_proposal(agent, report);
+    return fill_proposal(agent, report) || fill_settled(agent, plan, report);
+}
+
 /* Describes the first of these that exists: an upgrade with a halt, a rolling one, a proposed one,
  * a mempool that is still closed after one, or an upgrade at a height. */
 static void fill_subject(const struct agent *agent, struct upgrade_report *report)
@@ -239,7 +270,7 @@ static void fill_subject(const struct agent *agent, struct upgrade_report *repor
         return;
     if (rolling_is_pending(agent) && agent->runtime)
         fill_rolling(agent, report);
-    else if (fill_settled(agent, report) || fill_proposal(agent, report))
+    else if (fill_settled_or_proposal(agent, report))
         return;
     else if (reopen_describe_mempool(halt, text, sizeof text))
         report_begin(report, REPORT_MEMPOOL, runtime_version(agent->runtime), READY_OK, text);
@@ -310,6 +341,19 @@ void report_collect_any_plan(const struct agent *agent, struct upgrade_report *r
     report_collect(agent, report);
     if (report->subject == REPORT_NOTHING)
         fill_unmanaged(agent, report);
+}
+
+void report_collect_with_rolling(const struct agent *agent, struct upgrade_report *report)
+{
+    report_collect(agent, report);
+    const bool is_free = report->subject == REPORT_NOTHING || report->subject == REPORT_PROPOSAL;
+    const struct query_plan *plan = plan_find_latest(agent);
+    if (!is_free || !agent->runtime || plan_get_method(plan) != METHOD_ROLLING ||
+        plan_compute_fingerprint(plan) != rolling_compute_fingerprint(&agent->upgrade->rolling))
+        return;
+    report_release(report);
+    *report = (struct upgrade_report){.subject = REPORT_NOTHING};
+    (void)fill_settled(agent, plan, report);
 }
 
 uint64_t report_get_height(const struct agent *agent)

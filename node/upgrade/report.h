@@ -47,13 +47,21 @@ enum report_subject {
 enum report_turn {
     REPORT_TURN_ABSENT, /* the plan is not a rolling one */
     REPORT_TURN_WAITS,
-    REPORT_TURN_HELD, /* since its version has failed on other hosts */
+    REPORT_TURN_HELD,         /* since its version has failed on other hosts */
+    REPORT_TURN_AWAITS_TRIAL, /* no validator has reported that its version works */
     REPORT_TURN_REQUESTED,
     REPORT_TURN_MISSED,
     REPORT_TURN_FAILED,
     REPORT_TURN_DONE,
     REPORT_TURN_NEEDLESS,
     REPORT_TURN_COUNT,
+};
+
+/* What a turn waits for before a rolling plan's first successful trial. */
+struct report_first_trial {
+    char moniker[80], address[HEX_TEXT(ADDRESS_SIZE)]; /* of the validator that is ahead, or "" */
+    int64_t left_ms;                                   /* about; 0: not known */
+    char text[FAULT_MAX];
 };
 
 /* Whether the node will halt at an announced height. */
@@ -167,6 +175,7 @@ struct upgrade_report {
     json_t *other_releases;       /* those with a different one in a fork's halt, by its name */
 
     enum report_turn turn;
+    struct report_first_trial first_trial;
     bool has_name_check;
     struct rehearsal_result name_check;
     struct report_ladder ladder;
@@ -180,6 +189,10 @@ struct upgrade_report {
 void report_collect(const struct agent *agent, struct upgrade_report *report);
 /* Does the same, and describes KIRA's coming plan even if the agent leaves that to its operator. */
 void report_collect_any_plan(const struct agent *agent, struct upgrade_report *report);
+
+/* Does the same as report_collect(). But if no upgrade is scheduled or in progress here, or a
+ * proposal has taken its place, it describes the latest rolling plan, which others can still lack. */
+void report_collect_with_rolling(const struct agent *agent, struct upgrade_report *report);
 
 /* Returns the height of the present upgrade, as its report has it. */
 uint64_t report_get_height(const struct agent *agent);

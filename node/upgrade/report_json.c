@@ -3,10 +3,11 @@
 #include "node/upgrade/report.h"
 
 static const char *const turn_names[REPORT_TURN_COUNT] = {
-    [REPORT_TURN_ABSENT] = "",       [REPORT_TURN_WAITS] = "waits",
-    [REPORT_TURN_MISSED] = "missed", [REPORT_TURN_REQUESTED] = "requested",
-    [REPORT_TURN_FAILED] = "failed", [REPORT_TURN_DONE] = "done",
-    [REPORT_TURN_NEEDLESS] = "none", [REPORT_TURN_HELD] = "waits"};
+    [REPORT_TURN_ABSENT] = "",           [REPORT_TURN_WAITS] = "waits",
+    [REPORT_TURN_MISSED] = "missed",     [REPORT_TURN_REQUESTED] = "requested",
+    [REPORT_TURN_FAILED] = "failed",     [REPORT_TURN_DONE] = "done",
+    [REPORT_TURN_NEEDLESS] = "none",     [REPORT_TURN_HELD] = "waits",
+    [REPORT_TURN_AWAITS_TRIAL] = "waits"};
 
 static const char *const arming_names[ARMING_COUNT] = {[ARMING_ABSENT] = "",
                                                        [ARMING_WAITS] = "arming",
@@ -82,6 +83,14 @@ static void add_ladder(const struct upgrade_report *report, json_t *object)
              *ladder->waits_until ? json_integer(ladder->waits_ms) : json_null());
 }
 
+static json_t *write_first_trial(const struct report_first_trial *wait)
+{
+    return json_pack("{s:o, s:o, s:o, s:o}", "moniker", json_some(wait->moniker), "address",
+                     json_some(wait->address), "left_ms",
+                     wait->left_ms > 0 ? json_integer(wait->left_ms) : json_null(), "text",
+                     json_text(wait->text));
+}
+
 /* Adds the keys that depend on what the report is about. */
 static void add_subject(const struct upgrade_report *report, json_t *object)
 {
@@ -90,6 +99,8 @@ static void add_subject(const struct upgrade_report *report, json_t *object)
         json_set(object, "kind", json_string(report->kind));
     if (report->turn != REPORT_TURN_ABSENT)
         json_set(object, "turn", json_string(turn_names[report->turn]));
+    if (report->turn == REPORT_TURN_AWAITS_TRIAL)
+        json_set(object, "first_trial", write_first_trial(&report->first_trial));
     if (subject == REPORT_PROPOSAL)
         json_set(object, "asks", json_boolean(report->asks));
     if (*report->time)

@@ -3,7 +3,8 @@
  *
  *     plan --> SEEN --(upgrade.mode = auto, or `stagger upgrade go`)--> turn requested --> ASKED
  *
- * The turn is requested once for each plan. The core decides how it goes, and a version that was
+ * The turn is requested once for each plan, when the other validators allow it (rolling_hold.h).
+ * The core decides how it goes, and a version that was
  * given up is not requested again. A plan that changes in any way is a new one, and starts at
  * SEEN. */
 #include <inttypes.h>
@@ -14,6 +15,7 @@
 #include "node/base/name_text.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/prepared_image.h"
+#include "node/upgrade/rolling_hold.h"
 #include "node/upgrade/turn_refusal.h"
 #include "proto/base/text.h"
 
@@ -168,7 +170,8 @@ static const struct query_plan *find_plan_for_turn(const struct agent *agent)
     if (scheduled || plan_get_method(current) != METHOD_ROLLING)
         return scheduled;
     bool is_known = has_name_and_time(&agent->upgrade->rolling, current);
-    return is_known || agent->core.told == REASON_BY_UPGRADE ? current : NULL;
+    bool has_paused = agent->core.told == REASON_BY_UPGRADE || agent->core.own.by_upgrade;
+    return is_known || has_paused ? current : NULL;
 }
 
 static bool has_turn_failed(const struct requests *requests, uint64_t plan)
@@ -356,7 +359,8 @@ bool rolling_is_ready(const struct agent *agent, const char **needs)
 static bool was_turn_cancelled(const struct agent *agent)
 {
     if (!agent->turn.started || !agent->runtime || agent->upgrade->rolling.stage != ROLLING_ASKED ||
-        !agent_is_idle(agent) || agent->upgrade->program.unneeded || rolling_is_patched(agent))
+        !agent_is_idle(agent) || agent->upgrade->program.unneeded || rolling_is_patched(agent) ||
+        rolling_outcome_is_undone(agent))
         return false;
     const char *version = runtime_version(agent->runtime);
     const struct request *request = next_binary_find_request(agent);
@@ -457,6 +461,7 @@ void rolling_prepare(struct agent *agent)
     if (!knows_chain_and_node(agent))
         return;
     rolling_follow_installation(agent);
+    rolling_outcome_note_binary(agent);
     if (rolling_is_pending(agent) && !agent->upgrade->program.unneeded)
         space_check_poll(&agent->upgrade->room, agent->loop, agent->settings);
 }
@@ -475,28 +480,37 @@ static void repeat_stuck_request(struct agent *agent)
     rolling->again_ms = zclock_mono() + STUCK_MS;
 }
 
+bool rolling_note_request(struct agent *agent)
+{
+    struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    if (!rolling_is_pending(agent) || !is_upgrade_turn_requested(agent))
+        return false;
+    rolling->stage = ROLLING_ASKED;
+    rolling_forget_refusal(agent);
+    rolling->again_ms = zclock_mono() + STUCK_MS;
+    save_rolling_state(agent);
+    return true;
+}
+
 void rolling_request_if_due(struct agent *agent)
 {
     struct upgrade_rolling *rolling = &agent->upgrade->rolling;
     const char *needs;
-    if (!knows_chain_and_node(agent))
+    if (!knows_chain_and_node(agent) || agent->turn.stepping)
         return;
     repeat_stuck_request(agent);
     if (*rolling->name && was_turn_cancelled(agent)) {
         rolling->stage = ROLLING_OFF;
         save_rolling_state(agent);
     }
-    if (!rolling_is_pending(agent))
+    if (!rolling_is_pending(agent) || rolling_note_request(agent))
         return;
-    if (is_upgrade_turn_requested(agent)) {
-        rolling->stage = ROLLING_ASKED;
-        rolling_forget_refusal(agent);
-        rolling->again_ms = zclock_mono() + STUCK_MS;
-        save_rolling_state(agent);
-    } else if (agent->core.memory.errand != ERRAND_NONE) {
+    if (agent->core.memory.errand != ERRAND_NONE) {
         rolling_forget_refusal(agent); /* ours follows at once, even if this one fails */
-    } else if (rolling_is_allowed(agent) && !rolling->is_held && rolling_is_ready(agent, &needs) &&
-               zclock_mono() >= rolling->again_ms)
+        return;
+    }
+    if (rolling_is_allowed(agent) && !rolling_hold_withholds_turn(agent) &&
+        rolling_is_ready(agent, &needs) && zclock_mono() >= rolling->again_ms)
         request_upgrade_turn(agent);
 }
 

@@ -1,19 +1,24 @@
-/* Holds this validator's turn for a rolling plan whose version has failed on other hosts.
- * coord/spread.h has the rule.
+/* Withholds this validator's turn for a rolling plan while a different one tries its version first,
+ * and holds it if that version has failed on other hosts. coord/spread.h has the rule.
  *
  *     the others' records --+
- *                           +--> the note "heard" --> spread_decide() --> no request for the turn
- *     this host's outcome --+
+ *                           +--> spread_decide() --> no request for the turn
+ *     this host's turn -----+--> its own record
  *
- * A held plan has no request, so it is in the way of no other. The note outlasts the agent, since a
- * new one has heard nothing yet, and the hosts that have failed can be off. */
+ * A plan that waits has no request, so it is in the way of no other. The notes "heard" and "spent"
+ * outlast the agent, since a new one has heard nothing yet, and the hosts that have failed can be
+ * off. */
 #ifndef STAGGER_NODE_UPGRADE_ROLLING_HOLD_H
 #define STAGGER_NODE_UPGRADE_ROLLING_HOLD_H
 
 #include "node/problem/problem.h"
 #include "node/state/state.h"
 
+/* Returns whether the failures of others hold the release. */
 bool rolling_hold_is_on(const struct agent *agent);
+
+/* Returns whether the turn cannot be requested now, for that reason or for the first trial. */
+bool rolling_hold_withholds_turn(const struct agent *agent);
 
 /* Returns the warning, with the validators that have undone the version, and the causes. */
 struct problem rolling_hold_make_problem(const struct agent *agent);

@@ -13,8 +13,9 @@
 #include "node/guard/last_words.h"
 #include "node/upgrade/host_failure.h"
 #include "node/upgrade/internal.h"
+#include "proto/base/encoding.h"
 
-static const char TRIED[] = "tried", OUTCOME[] = "outcome";
+static const char TRIED[] = "tried", OUTCOME[] = "outcome", BINARY[] = "binary";
 
 struct record_outcome rolling_outcome_get(const struct plan_notes *notes)
 {
@@ -31,6 +32,68 @@ struct record_outcome rolling_outcome_get(const struct plan_notes *notes)
 const char *rolling_outcome_get_words(const struct plan_notes *notes)
 {
     return in_text(plan_notes_get(notes, OUTCOME), "error");
+}
+
+/* Returns the note if it is about the rolling upgrade, or else nullptr. */
+static const json_t *find_note(const struct agent *agent, const char *key)
+{
+    const struct upgrade_rolling *rolling = &agent->upgrade->rolling;
+    const json_t *note = plan_notes_get(&agent->upgrade->notes, key);
+    const bool is_present = in_fingerprint(note, "plan") == rolling_compute_fingerprint(rolling);
+    return *rolling->name && is_present ? note : nullptr;
+}
+
+bool rolling_outcome_is_open(const struct agent *agent)
+{
+    return find_note(agent, TRIED) != nullptr;
+}
+
+bool rolling_outcome_is_undone(const struct agent *agent)
+{
+    const json_t *note = find_note(agent, OUTCOME);
+    if (!note || in_bool(note, "passed") || !agent->runtime || rolling_outcome_is_open(agent))
+        return false;
+    const struct request *request = next_binary_find_request(agent);
+    if (request && request->stage == REQUEST_WAITING)
+        return false;
+    const char *version = in_text(note, "version");
+    const bool is_back_by_hand = *version && !life_is_changing(&agent->owner.life) &&
+                                 runtime_is_installed(agent->runtime, version);
+    return !is_back_by_hand;
+}
+
+enum spread_result rolling_outcome_find(const struct agent *agent, const char *name, int64_t time_s)
+{
+    static const char *const keys[] = {TRIED, OUTCOME};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+        const json_t *note = plan_notes_get(&agent->upgrade->notes, keys[i]);
+        if (strcmp(in_text(note, "name"), name) != 0 || in_number(note, "time") != time_s)
+            continue;
+        if (keys[i] == TRIED)
+            return SPREAD_TRYING;
+        return in_bool(note, "passed") ? SPREAD_PASSED : SPREAD_UNDONE;
+    }
+    return SPREAD_UNTRIED;
+}
+
+void rolling_outcome_note_binary(struct agent *agent)
+{
+    struct upgrade *upgrade = agent->upgrade;
+    const uint8_t *digest = ready_get_digest(upgrade->program.ready);
+    const uint64_t plan = rolling_compute_fingerprint(&upgrade->rolling);
+    if (digest && rolling_needs_binary(agent) && !rolling_is_overtaken(agent))
+        plan_notes_put(&upgrade->notes, BINARY,
+                       json_pack("{s:o, s:o}", "plan", json_fingerprint(plan), "sha256",
+                                 json_hex(digest, RECORD_BINARY_SIZE)),
+                       nullptr);
+}
+
+void rolling_outcome_recall_binary(const struct agent *agent, uint8_t binary[RECORD_BINARY_SIZE])
+{
+    const char *digits = in_text(find_note(agent, BINARY), "sha256");
+    uint8_t bytes[RECORD_BINARY_SIZE];
+    if (*digits && hex_decode(digits, strlen(digits), bytes, sizeof bytes))
+        memcpy(binary, bytes, sizeof bytes);
 }
 
 /* Returns the latest request that waits for this version, or nullptr. */
@@ -58,14 +121,19 @@ void rolling_outcome_note_stop(struct agent *agent)
     if (request->plan != plan && !is_named &&
         (!*version || strcmp(version, upgrade->rolling.name) != 0))
         return;
+    if (known.plan == plan) /* a second try can have a different file */
+        plan_notes_put(&upgrade->notes, BINARY, nullptr, nullptr);
     plan_notes_put(&upgrade->notes, TRIED,
-                   json_pack("{s:o, s:o, s:o, s:o}", "plan", json_fingerprint(plan), "request",
+                   json_pack("{s:o, s:o, s:I, s:o, s:o, s:o}", "plan", json_fingerprint(plan),
+                             "name", json_text(upgrade->rolling.name), "time",
+                             (json_int_t)upgrade->rolling.time_s, "request",
                              json_number(request->id), "version", json_text(version), "previous",
                              json_text(runtime_installed(agent->runtime))),
                    nullptr);
 }
 
-/* Saves the result of the turn that `tried` describes. Without a failure, it has passed. */
+/* Saves the result of the turn that `tried` describes, which is not valid afterwards. Without a
+ * failure, it has passed. */
 static void save_outcome(struct agent *agent, const json_t *tried, struct host_failure failure)
 {
     json_t *note = json_deep_copy(tried);
@@ -73,6 +141,7 @@ static void save_outcome(struct agent *agent, const json_t *tried, struct host_f
     json_set(note, "cause", json_text(host_cause_get_code(failure.cause)));
     json_set(note, "error", json_hide_secrets(failure.words));
     plan_notes_put(&agent->upgrade->notes, OUTCOME, note, nullptr);
+    plan_notes_put(&agent->upgrade->notes, TRIED, nullptr, nullptr);
     agent->callbacks.announce(agent);
 }
 
@@ -134,14 +203,16 @@ static void follow_trial(struct agent *agent, const json_t *tried)
     const enum spread_result result = spread_judge_trial(
         &(struct spread_trial){.stage = request ? request->stage : REQUEST_REPLACED,
                                .is_given_up = *version ? is_given_up(agent, tried) : has_failed,
-                               .is_in_place = !is_previous_back(agent, tried)});
+                               .was_installed = *in_text(tried, "installed") != '\0',
+                               .is_previous_back = is_previous_back(agent, tried)});
     if (result == SPREAD_UNTRIED && agent->core.memory.step == STEP_RESTORE)
         return; /* the version is given up when that step begins */
     if (result == SPREAD_PASSED)
         save_outcome(agent, tried, (struct host_failure){HOST_CAUSE_NONE, ""});
     else if (result == SPREAD_UNDONE)
         save_outcome(agent, tried, has_failed ? explain_failure(agent) : blame_operator());
-    plan_notes_put(&agent->upgrade->notes, TRIED, nullptr, nullptr);
+    else
+        plan_notes_put(&agent->upgrade->notes, TRIED, nullptr, nullptr);
 }
 
 /* A version that its operator takes back after the trial no longer vouches for the release. */

@@ -55,6 +55,38 @@ void roster_add_vote(struct roster_entry *entry, const struct chain_ballot *ball
         entry->readiness.level = ROSTER_CALL;
 }
 
+const struct chain_ballot *roster_find_open_ballot(const struct chain_facts *facts)
+{
+    for (uint32_t i = 0; i < facts->ballot_count; i++) {
+        const struct chain_ballot *ballot = &facts->ballots[i];
+        if (!ballot->scheduled && !ballot->plan.vote_over && ballot->plan.upgrade_time_s > 0)
+            return ballot;
+    }
+    return nullptr;
+}
+
+/* --- versions --- */
+
+void roster_compare_versions(struct roster_entry *entries, size_t count)
+{
+    json_auto_t *counts = json_object();
+    const char *common = "";
+    int64_t most = 0;
+    for (const struct roster_entry *entry = entries; entry < entries + count; entry++) {
+        if (!entry->is_compared || !*entry->running)
+            continue;
+        const int64_t seen = in_number(counts, entry->running) + 1;
+        json_set(counts, entry->running, json_integer(seen));
+        if (seen < most)
+            continue;
+        common = seen > most ? entry->running : "";
+        most = seen;
+    }
+    for (struct roster_entry *entry = entries; *common && entry < entries + count; entry++)
+        entry->differs =
+            entry->is_compared && *entry->running && strcmp(entry->running, common) != 0;
+}
+
 /* --- the rows --- */
 
 static int compare_entries(const void *one, const void *other)
@@ -101,17 +133,17 @@ static json_t *build_row(const struct roster_entry *entry)
     const struct host_failure *failure = &entry->failure;
     json_t *sentence = entry->is_own ? quote_stranger(failure->words)
                                      : json_some(host_cause_describe(failure->cause));
-    return json_pack("{s:o, s:o, s:b, s:b, s:b, s:s?, s:o, s:o, s:o?, s:s, s:o, s:o, s:o, s:s?}",
-                     "moniker", json_text(entry->record ? entry->record->moniker : ""), "address",
-                     json_hex(entry->address, ADDRESS_SIZE), "me", entry->is_own, "call",
-                     entry->readiness.level <= ROSTER_CALL, "well",
-                     entry->readiness.level == ROSTER_WELL, "vote", entry->vote, "running",
-                     quote_stranger(entry->running), "prepared",
-                     entry->has_no_binary ? json_string("") : quote_stranger(entry->prepared),
-                     "sha256", has_digest ? json_hex(entry->binary, sizeof entry->binary) : nullptr,
-                     "readiness", entry->readiness.word, "unchecked", list_doubts(entry->doubts),
-                     "cause", json_some(host_cause_get_code(failure->cause)), "failure", sentence,
-                     "consent", entry->consent);
+    return json_pack(
+        "{s:o, s:o, s:b, s:b, s:b, s:s?, s:o, s:o, s:o?, s:s, s:o, s:o, s:o, s:s?, s:b}", "moniker",
+        json_text(entry->record ? entry->record->moniker : ""), "address",
+        json_hex(entry->address, ADDRESS_SIZE), "me", entry->is_own, "call",
+        entry->readiness.level <= ROSTER_CALL, "well", entry->readiness.level == ROSTER_WELL,
+        "vote", entry->vote, "running", quote_stranger(entry->running), "prepared",
+        entry->has_no_binary ? json_string("") : quote_stranger(entry->prepared), "sha256",
+        has_digest ? json_hex(entry->binary, sizeof entry->binary) : nullptr, "readiness",
+        entry->readiness.word, "unchecked", list_doubts(entry->doubts), "cause",
+        json_some(host_cause_get_code(failure->cause)), "failure", sentence, "consent",
+        entry->consent, "differs", entry->differs);
 }
 
 json_t *roster_build(struct roster_entry *entries, size_t count)
@@ -127,9 +159,20 @@ json_t *roster_build(struct roster_entry *entries, size_t count)
                      (json_int_t)(count > UNFOLDED_MAX ? well : 0));
 }
 
+json_t *roster_add_subject(json_t *roster, const char *upgrade, const struct chain_ballot *proposal)
+{
+    json_set(roster, "upgrade", upgrade ? json_text(upgrade) : json_null());
+    json_set(roster, "proposal",
+             proposal ? json_pack("{s:o, s:o}", "number", json_number(proposal->plan.proposal),
+                                  "name", json_text(proposal->plan.name))
+                      : json_null());
+    return roster;
+}
+
 json_t *roster_build_from_node(const struct chain_facts *facts)
 {
-    if (!facts->next.present || facts->next.height > 0 || facts->record_count == 0)
+    const struct chain_ballot *proposal = roster_find_open_ballot(facts);
+    if (facts->record_count == 0)
         return json_null();
     struct roster_entry *entries = calloc(facts->record_count, sizeof *entries);
     assert(entries);
@@ -137,9 +180,15 @@ json_t *roster_build_from_node(const struct chain_facts *facts)
         entries[i] = (struct roster_entry){.address = facts->records[i].consensus,
                                            .record = &facts->records[i],
                                            .readiness = {ROSTER_OPEN, ROSTER_NOT_KNOWN}};
-        roster_add_vote(&entries[i], plan_find_ballot(facts, &facts->next));
+        if (facts->next.present)
+            roster_add_vote(&entries[i], plan_find_ballot(facts, &facts->next));
+        else if (!proposal)
+            entries[i].readiness.word =
+                facts->records[i].status == COORD_ACTIVE ? "in the set" : "out of the set";
+        if (proposal)
+            roster_add_vote(&entries[i], proposal);
     }
     json_t *roster = roster_build(entries, facts->record_count);
     free(entries);
-    return roster;
+    return roster_add_subject(roster, facts->next.present ? facts->next.name : nullptr, proposal);
 }

@@ -1,5 +1,5 @@
-/* The table of all validators in an upgrade on KIRA or DCL. `upgrade status`, its JSON and the live
- * page show these rows, and add no judgement of their own.
+/* The table of all validators: always on KIRA, and in an upgrade on DCL. `upgrade status`, its JSON and
+ * the live page show these rows, and add no judgement of their own.
  *
  *     the chain's records and votes --+
  *     each agent's gossip record -----+--> one entry for each validator --> roster_build() --> rows
@@ -45,6 +45,8 @@ struct roster_entry {
     const char *vote, *consent; /* static; nullptr: none is needed */
     /* These are "" if they are not known. */
     char running[RECORD_SOFTWARE_MAX + 1], prepared[RUNTIME_TARGET_MAX];
+    bool is_compared, differs; /* its running version, with that of most */
+    bool lacks_version;        /* of a rolling plan, or that is not known */
     bool has_no_binary;
     uint8_t binary[RECORD_BINARY_SIZE];
     unsigned doubts;             /* a bit for each enum prospect_doubt */
@@ -60,16 +62,28 @@ struct roster_readiness roster_describe_part(enum outlook_part part);
  * if the votes are not known. Call it once the entry has its host's readiness. */
 void roster_add_vote(struct roster_entry *entry, const struct chain_ballot *ballot);
 
+/* Returns the votes on the proposal that is in its vote, or nullptr. */
+const struct chain_ballot *roster_find_open_ballot(const struct chain_facts *facts);
+
+/* Sets `differs` in the compared entries whose running version is known, and is not the most common
+ * one. In a tie no version is that, and no entry differs. */
+void roster_compare_versions(struct roster_entry *entries, size_t count);
+
+/* Says in the key `validators` which upgrade its rows are about, and on which proposal their votes
+ * are unless that is the scheduled plan. Either can be nullptr. It returns `roster`. */
+json_t *roster_add_subject(json_t *roster, const char *upgrade,
+                           const struct chain_ballot *proposal);
+
 /* Sorts the entries, and returns the key `validators` as a new value (JSON.md). */
 json_t *roster_build(struct roster_entry *entries, size_t count);
 
-/* Returns that key for KIRA's scheduled plan with what a node tells, or JSON null. */
+/* Returns that key with what a node of KIRA tells, or JSON null. */
 json_t *roster_build_from_node(const struct chain_facts *facts);
 
 /* --- roster_reports.c --- */
 
-/* Returns that key with what the agents report, or JSON null if there is no upgrade, or the chain is
- * neither KIRA nor DCL. */
+/* Returns that key with what the agents report, or JSON null on DCL without an upgrade, and on any
+ * chain but these two. */
 json_t *roster_collect(const struct agent *agent, const struct upgrade_report *upgrade,
                        const struct prospect *prospect);
 

@@ -19,7 +19,8 @@ struct scene {
     const struct agent *agent;
     const struct upgrade_report *upgrade;
     const struct prospect *prospect;
-    const struct chain_ballot *ballot; /* nullptr: the votes are not known */
+    const struct chain_ballot *ballot;   /* nullptr: the votes are not known */
+    const struct chain_ballot *proposal; /* in its vote, if the upgrade is a different one */
     struct record_progress own;
 };
 
@@ -110,8 +111,12 @@ static void describe_turn(const struct scene *scene, const struct said *said,
     const uint8_t stage = said->progress.stage;
     const bool is_tried_again = stage == PROGRESS_QUEUED || stage == PROGRESS_ON_TRIAL;
     entry->readiness = stage < PROGRESS_STAGE_COUNT ? stages[stage] : unknown;
+    if (stage == PROGRESS_WITHOUT_TURN && strcmp(entry->running, scene->upgrade->name) == 0)
+        entry->readiness = stages[PROGRESS_INSTALLED];
+    entry->lacks_version = entry->readiness.level != ROSTER_WELL || stage == PROGRESS_QUEUED;
     if (outcome.result == SPREAD_PASSED) {
         entry->readiness = (struct roster_readiness){ROSTER_WELL, "passed its trial"};
+        entry->lacks_version = false;
     } else if (outcome.result == SPREAD_UNDONE && !is_tried_again) {
         entry->readiness = (struct roster_readiness){ROSTER_FAILS, "undone"};
         entry->failure = (struct host_failure){
@@ -170,6 +175,8 @@ static void describe_attempt(const struct scene *scene, const struct said *said,
     const struct roll_record *record = &said->statement.words;
     const bool has_started = record->word >= ROLL_ENROLLED && record->word <= ROLL_BARRED;
     entry->readiness = words[record->word];
+    entry->is_compared = record->word >= ROLL_LAUNCHED && record->word <= ROLL_BARRED &&
+                         record->attempt == ladder->attempt;
     if (record->word == ROLL_READY &&
         (said->statement.missing & STATEMENT_INTENT_MASK) == STATEMENT_UNCONFIRMED)
         entry->readiness = roster_describe_part(OUTLOOK_UNCONFIRMED);
@@ -195,6 +202,50 @@ static struct roster_readiness describe_switch(const struct said *said)
         ROSTER_OPEN, said->progress.marks & PROGRESS_NODE_IS_DOWN ? "node is down" : "node runs"};
 }
 
+/* --- without an upgrade, and in a halt that none has planned --- */
+
+static bool is_in_set(const struct agent *agent, const struct roster_entry *entry)
+{
+    if (!agent_is_ready(agent))
+        return !entry->record || entry->record->status == COORD_ACTIVE;
+    const struct view *view = agent_view(agent);
+    const uint32_t validator = view_find(view, entry->address);
+    return validator != VALIDATOR_NONE &&
+           view_in_set(view, validator, height_after(view_head(view), 1));
+}
+
+static struct roster_readiness describe_place(const struct agent *agent,
+                                              const struct roster_entry *entry)
+{
+    if (!is_in_set(agent, entry))
+        return roster_describe_part(OUTLOOK_OUTSIDE);
+    return (struct roster_readiness){*entry->running ? ROSTER_WELL : ROSTER_OPEN, "in the set"};
+}
+
+/* In a halt, a version that differs is the first thing to ask about. What a running node lacks for a
+ * plan is then no reason to call, unless the chain has halted for that plan. */
+static void mark_different_versions(const struct scene *scene, struct roster_entry *entries,
+                                    size_t count)
+{
+    const struct upgrade_report *upgrade = scene->upgrade;
+    const bool is_planned = upgrade->has_halted && upgrade->subject == REPORT_LADDER;
+    const bool has_halted =
+        is_planned ? !upgrade->ladder.makes_blocks : vitals_does_halt_stand(&scene->agent->vitals);
+    for (size_t i = 0; i < count && !is_planned; i++)
+        entries[i].is_compared = is_in_set(scene->agent, &entries[i]);
+    roster_compare_versions(entries, count);
+    for (struct roster_entry *entry = entries; entry < entries + count; entry++) {
+        struct roster_readiness *readiness = &entry->readiness;
+        const bool is_marked = readiness->level == ROSTER_FAILS || readiness->level == ROSTER_CALL;
+        if (has_halted && entry->differs)
+            *readiness = (struct roster_readiness){ROSTER_FAILS, "different version"};
+        else if (has_halted && !is_planned && is_marked && *entry->running)
+            readiness->level = ROSTER_OPEN;
+        else if (entry->differs && upgrade->subject == REPORT_NOTHING)
+            readiness->level = readiness->level == ROSTER_WELL ? ROSTER_OPEN : readiness->level;
+    }
+}
+
 /* --- the table --- */
 
 static void fill_entry(const struct scene *scene, struct roster_entry *entry)
@@ -208,8 +259,12 @@ static void fill_entry(const struct scene *scene, struct roster_entry *entry)
     entry->failure = (struct host_failure){host_cause_read_code(said.progress.error), ""};
     if (entry->is_own && entry->failure.cause != HOST_CAUSE_NONE)
         entry->failure = progress_find_failure(scene->agent, upgrade);
-    if (is_rolling)
+    if (upgrade->subject == REPORT_NOTHING)
+        entry->readiness = describe_place(scene->agent, entry);
+    else if (is_rolling)
         describe_turn(scene, &said, entry);
+    else if (upgrade->is_proposed && agent_facts(scene->agent)->next.present)
+        entry->readiness = unknown; /* the answer before a halt is about the scheduled plan */
     else if (scene->prospect->parts)
         describe_preparation(scene, address, entry);
     else if (upgrade->subject == REPORT_LADDER)
@@ -222,8 +277,12 @@ static void fill_entry(const struct scene *scene, struct roster_entry *entry)
         entry->readiness.level = ROSTER_FAILS;
     else if (lacks_consent && entry->readiness.level > ROSTER_CALL)
         entry->readiness.level = ROSTER_CALL;
-    if (scene->agent->upgrade->timed)
+    const bool is_vote_past = upgrade->subject == REPORT_NOTHING ||
+                              (is_rolling && !agent_facts(scene->agent)->next.present);
+    if (scene->agent->upgrade->timed && !is_vote_past)
         roster_add_vote(entry, scene->ballot);
+    if (scene->proposal)
+        roster_add_vote(entry, scene->proposal);
     if (upgrade->has_halted && entry->readiness.level == ROSTER_STOPS_CHAIN)
         describe_attempt(scene, &said, address, entry); /* the upgrade itself has paused it */
 }
@@ -252,18 +311,22 @@ static void complete_consents(struct roster_entry *entries, size_t count)
             entries[i].consent = ROSTER_NOT_KNOWN;
 }
 
-/* An agent that has started during a halt can have no records of the chain, but has its voters. */
-json_t *roster_collect(const struct agent *agent, const struct upgrade_report *upgrade,
-                       const struct prospect *prospect)
+/* Returns the table for this report, or JSON null. It sets *is_lacked if a validator of the set lacks
+ * the version of a rolling plan. An agent that has started during a halt can have no records of the
+ * chain, but has its voters. */
+static json_t *build_table(const struct agent *agent, const struct upgrade_report *upgrade,
+                           const struct prospect *prospect, bool *is_lacked)
 {
-    if (!agent->chain || settings_watches_only(agent->settings) ||
-        upgrade->subject == REPORT_NOTHING || upgrade->subject == REPORT_MEMPOOL ||
-        upgrade->subject == REPORT_JOURNAL)
-        return json_null();
     const struct chain_facts *facts = agent_facts(agent);
     const struct halt_voters *voters = &agent->upgrade->halt.voters;
-    const struct scene scene = {agent, upgrade, prospect, find_ballot(facts, upgrade),
-                                progress_describe_host(agent, upgrade)};
+    const bool is_proposal_hidden = !upgrade->is_proposed && !upgrade->has_halted;
+    const struct scene scene = {.agent = agent,
+                                .upgrade = upgrade,
+                                .prospect = prospect,
+                                .ballot = find_ballot(facts, upgrade),
+                                .proposal =
+                                    is_proposal_hidden ? roster_find_open_ballot(facts) : nullptr,
+                                .own = progress_describe_host(agent, upgrade)};
     const size_t count = facts->record_count > 0 ? facts->record_count : voters->roll.count;
     if (count == 0)
         return json_null();
@@ -276,9 +339,42 @@ json_t *roster_collect(const struct agent *agent, const struct upgrade_report *u
         entry->is_own = !agent_is_follower(agent) &&
                         memcmp(entry->address, agent->self.validator, ADDRESS_SIZE) == 0;
         fill_entry(&scene, entry);
+        *is_lacked |= entry->lacks_version && (*entry->running || is_in_set(agent, entry));
     }
     complete_consents(entries, count);
+    if (agent->upgrade->timed)
+        mark_different_versions(&scene, entries, count);
     json_t *roster = roster_build(entries, count);
     free(entries);
-    return roster;
+    return roster_add_subject(roster, upgrade->subject == REPORT_NOTHING ? nullptr : upgrade->name,
+                              upgrade->is_proposed ? scene.ballot : scene.proposal);
+}
+
+/* Returns the table of a rolling plan whose time has passed, or nullptr once all have its version. */
+static json_t *build_table_of_past_plan(const struct agent *agent, const struct prospect *prospect)
+{
+    struct upgrade_report rolling;
+    bool is_lacked = false;
+    report_collect_with_rolling(agent, &rolling);
+    json_auto_t *roster = rolling.subject == REPORT_SETTLED
+                              ? build_table(agent, &rolling, prospect, &is_lacked)
+                              : nullptr;
+    report_release(&rolling);
+    return is_lacked ? json_incref(roster) : nullptr;
+}
+
+json_t *roster_collect(const struct agent *agent, const struct upgrade_report *upgrade,
+                       const struct prospect *prospect)
+{
+    static const struct upgrade_report nothing = {.subject = REPORT_NOTHING};
+    bool unused = false;
+    if (!agent->chain || settings_watches_only(agent->settings) ||
+        upgrade->subject == REPORT_JOURNAL)
+        return json_null();
+    if (upgrade->subject != REPORT_NOTHING && upgrade->subject != REPORT_MEMPOOL)
+        return build_table(agent, upgrade, prospect, &unused);
+    if (!agent->upgrade->timed)
+        return json_null();
+    json_t *of_past_plan = build_table_of_past_plan(agent, prospect);
+    return of_past_plan ? of_past_plan : build_table(agent, &nothing, prospect, &unused);
 }

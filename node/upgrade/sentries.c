@@ -12,13 +12,17 @@
 
 #define AGAIN_MS 15000
 #define FEW_PEERS 4
+#define MESH_PEERS 3
 
 bool sentries_hide_node(const struct sentry_facts *facts)
 {
     if (facts->peers == 0 || facts->has_validator)
         return false;
-    return facts->own_peers == facts->peers ||
-           (facts->knows_validators && (facts->peers <= FEW_PEERS || !facts->seeks_peers));
+    if (facts->own_peers == facts->peers)
+        return true;
+    if (facts->peers >= MESH_PEERS && facts->peers + 1 == facts->members)
+        return false; /* a node need not have the name of its validator */
+    return facts->knows_validators && (facts->peers <= FEW_PEERS || !facts->seeks_peers);
 }
 
 /* A sentry often has the name of its validator, so this one's does not count. */
@@ -46,6 +50,7 @@ static void on_peers_listed(void *owner, const struct rpc_answer *answer)
     const char *home = place_home(agent->settings);
     json_t *ids = answer->outcome == RPC_OK ? reply_list_peer_ids(answer->result) : NULL;
     struct sentry_facts facts = {.peers = (uint32_t)json_array_size(ids),
+                                 .members = count_members(agent),
                                  .knows_validators = agent_facts(agent)->record_count > 0 &&
                                                      !settings_watches_only(agent->settings),
                                  .seeks_peers = !node_options_has_pex_off(home)};

@@ -4,7 +4,8 @@
  *
  * A node depends on no sentry if its peers are all validators, or enough for a block. Otherwise it
  * does if all peers are its operator's own (vitals/witness.h). On KIRA and DCL, whose validators
- * know each other, it also does if it has only a few peers, or looks for no more. */
+ * know each other, it also does if it has only a few peers, or looks for no more; but not if it has
+ * as many as there are other validators, and those are three or more. */
 #ifndef STAGGER_NODE_UPGRADE_SENTRIES_H
 #define STAGGER_NODE_UPGRADE_SENTRIES_H
 
@@ -15,6 +16,7 @@ struct agent;
 
 struct sentry_facts {
     uint32_t peers, own_peers;
+    uint32_t members;      /* of the set, with this validator */
     bool has_validator;    /* such peers have the names of different validators */
     bool knows_validators; /* their names are known at all */
     bool seeks_peers;      /* pex is on */

@@ -112,6 +112,7 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step)
     if (!agent->upgrade->timed || !agent->runtime || step != agent->core.memory.step)
         return;
     if (step == STEP_STOP) {
+        (void)rolling_note_request(agent); /* a turn can end between two polls */
         plan_requests_check_before_install(agent);
         rolling_outcome_note_stop(agent);
     } else if (step == STEP_REINIT) {
@@ -129,7 +130,7 @@ void upgrade_on_gossip(struct agent *agent, bool first)
 
 void upgrade_write_record(const struct agent *agent, struct record *record)
 {
-    record->outcome = rolling_outcome_get(&agent->upgrade->notes);
+    record->outcome = rolling_hold_describe_own(agent);
 }
 
 /* --- the operator's commands --- */
@@ -223,6 +224,8 @@ static const char *explain_no_upgrade(const struct agent *agent)
                "confirmed once it has passed, or is the only proposal with this validator's YES";
     if (asked && m->errand == ERRAND_REBOOT)
         return "its turn is requested already: `stagger status --watch` shows how it goes";
+    if (asked && !m->failed && rolling_outcome_is_undone(agent))
+        return "its version was undone here: `stagger reboot --to` with its name installs it again";
     return asked && m->failed
                ? "its turn failed: `stagger explain` shows why, and `stagger reboot --to` with its "
                  "name requests the next one"
@@ -456,6 +459,7 @@ void upgrade_destroy(struct agent *agent)
     sentries_close(agent, &agent->upgrade->readiness.sentries);
     loss_close(&agent->upgrade->loss);
     plan_notes_free(&agent->upgrade->notes);
+    json_decref(agent->upgrade->rolling.wait.spent);
     space_check_cancel(&agent->upgrade->room);
     ready_destroy(&agent->upgrade->program.ready);
     image_watch_destroy(&agent->upgrade->program.images);

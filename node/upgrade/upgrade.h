@@ -47,7 +47,7 @@ void upgrade_note_turn_step(struct agent *agent, enum coord_step_kind step);
 /* Handles new records from the other agents. `first` means that gossip has just begun. */
 void upgrade_on_gossip(struct agent *agent, bool first);
 
-/* Writes the outcome of the latest rolling plan into this agent's record. */
+/* Writes how far this host is with the latest rolling plan into this agent's record. */
 void upgrade_write_record(const struct agent *agent, struct record *record);
 
 /* Runs the operator's command "go", "retry", "trust" or "give-up", or the request
@@ -66,8 +66,8 @@ bool upgrade_is_idle(const struct agent *agent);
  * it accepts transactions again. */
 bool upgrade_is_reopening(const struct agent *agent);
 /* Sets own->by_upgrade if the chain has paused this validator for not voting yes on the latest
- * upgrade. Sets own->upgraded if it is paused and its node runs that upgrade, or the network has
- * rolled that back. */
+ * upgrade. Sets own->upgraded if it is paused and needs no new version: that upgrade is a rolling
+ * one, its node runs it, or the network has rolled it back. */
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own);
 
 struct upgrade_report;

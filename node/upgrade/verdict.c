@@ -180,7 +180,8 @@ void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
     bool known = timed && facts->current.present;
     own->by_upgrade = paused && (known || back) && facts->unvoted > 0 &&
                       facts->unvoted == (back ? failed : facts->current.proposal);
-    own->upgraded = paused && (back || (known && runs_current_plan(agent)));
+    /* After a rolling plan the old version still follows the chain, and after a halt none does. */
+    own->upgraded = paused && (back || known);
 }
 
 /* Returns the latest height at which the chain might have reported its plan. Not every node says
@@ -191,6 +192,22 @@ static int64_t estimate_plan_query_height(const struct agent *agent)
     int64_t head = agent->feed ? (int64_t)feed_head(agent->feed).n : 0;
     int64_t latest = facts->status.latest_height > head ? facts->status.latest_height : head;
     return facts->plan_at.height > 0 ? facts->plan_at.height : latest + BEHIND;
+}
+
+/* Returns why a plan has ended before its time. A rolling one can have been installed by then. */
+static const char *explain_early_end(const struct agent *agent)
+{
+    const struct pending_verdict *open = &agent->upgrade->open;
+    const enum spread_result result = rolling_outcome_find(agent, open->name, open->time_s);
+    const bool is_replaced = chain_facts(agent->chain)->next.present && open->time_s > 0;
+    const bool runs = open->time_s > 0 && strcmp(get_running_version(agent), open->name) == 0;
+    if (result == SPREAD_UNDONE && !runs)
+        return is_replaced ? "installed and undone here; a later plan has replaced it"
+                           : "installed and undone here; its plan was cancelled";
+    if (result != SPREAD_UNTRIED || runs)
+        return is_replaced ? "installed here; a later plan has replaced it"
+                           : "installed here; its plan was cancelled afterwards";
+    return "cancelled before its time";
 }
 
 /* Saves in the history how the plan that is no longer scheduled has ended: "pass", "fail" (the
@@ -209,8 +226,12 @@ static void record_plan_outcome(struct agent *agent)
     const char *reason = NULL;
 
     if (!taken) {
-        verdict = due ? "fail" : "off";
-        reason = due ? "the chain continued without it" : "cancelled before its time";
+        const bool has_passed =
+            !by_height && chain_facts(agent->chain)->next.present &&
+            rolling_outcome_find(agent, open->name, open->time_s) == SPREAD_PASSED;
+        if (due || !has_passed)
+            verdict = due ? "fail" : "off";
+        reason = due ? "the chain continued without it" : explain_early_end(agent);
     } else if (was_switch_passed_over(agent)) {
         verdict = "fail";
         reason = "the chain has not halted for it, and the previous version still runs";
@@ -219,7 +240,9 @@ static void record_plan_outcome(struct agent *agent)
     if (open->late) {
         open->late = !chain_facts(agent->chain)->next.present; /* it may still be installed */
         verdict = open->late ? NULL : "off";
-        reason = "this node has not installed it";
+        reason = rolling_outcome_find(agent, open->name, open->time_s) == SPREAD_UNDONE
+                     ? "installed and undone here"
+                     : "this node has not installed it";
     }
     save_history_entry(agent, build_entry_key(open),
                        json_pack("{s:s?, s:s?, s:o}", "verdict", verdict, "reason", reason, "ended",

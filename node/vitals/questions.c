@@ -271,13 +271,15 @@ bool writer_awaits_heights(const struct agent *agent)
 
 /* Asks each run once for its version if the agent can install one, and now and then for the page,
  * which also shows a change by hand. During a vote, the version shows whether the node runs the
- * upgrade too early. */
+ * upgrade too early. On KIRA, the table of validators always shows it. */
 static void poll_version(struct agent *agent)
 {
     struct writer_questions *questions = &agent->writer.questions;
     const bool is_known = agent->vitals.run.has_told_version;
     const bool is_awaited = !is_known && agent->runtime && runtime_traits(agent->runtime)->reinit;
-    const bool is_wanted = agent->page || (!is_known && agent_is_upgrade_in_vote(agent));
+    const bool is_shown = settings_chain(agent->settings)->plans_have_time;
+    const bool is_wanted =
+        agent->page || (!is_known && (is_shown || agent_is_upgrade_in_vote(agent)));
     if (!agent->vitals.run.answers || agent->node.step != STEP_NONE)
         questions->version_due_ms = 0;
     else if (is_awaited || (is_wanted && zclock_mono() >= questions->version_due_ms))

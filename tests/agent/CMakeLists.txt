@@ -99,6 +99,7 @@ stagger_pytest(test_upgrade_migrates long 300 test_upgrade_script.py ONLY Migrat
 stagger_pytest(test_upgrade_left_behind long 900 test_upgrade_left_behind.py ON_CLOCK)
 stagger_pytest(test_checklist long 1800 test_checklist.py ON_CLOCK)
 stagger_pytest(test_bad_release long 3600 test_bad_release.py ONLY BadRelease ON_CLOCK)
+stagger_pytest(test_first_trial long 3600 test_bad_release.py ONLY SevenValidators ON_CLOCK)
 stagger_pytest(test_bad_release_mixed real 3600 test_bad_release.py ONLY WithLastRelease)
 stagger_pytest(test_upgrade_outlook long 1800 test_upgrade_outlook.py ON_CLOCK)
 stagger_pytest(test_halt_advice long 1800 test_halt_advice.py ON_CLOCK)

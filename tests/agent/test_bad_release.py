@@ -1,4 +1,4 @@
-"""Tests that a rolling release which fails stops spreading, on five validators of a devnet.
+"""Tests that a rolling release which fails stops spreading, and that a good one completes, on a devnet.
 
 pytest tests/agent/test_bad_release.py
 """
@@ -6,6 +6,8 @@ pytest tests/agent/test_bad_release.py
 from __future__ import annotations
 
 import json
+import os
+import signal
 import time
 from collections.abc import Iterable
 from pathlib import Path
@@ -13,7 +15,7 @@ from typing import Any
 
 from tests.agent import test_upgrade_outlook as outlook
 from tests.agent import test_upgrade_single_validator as alone
-from tests.agent.test_upgrade_single_validator import GOOD
+from tests.agent.test_upgrade_single_validator import GOOD, OLD
 from tests.support.agent_case import Agent
 from tests.support.net import STAGGER, poll
 from tests.support.releases import LAST_RELEASE, build_release, need_commit
@@ -21,8 +23,9 @@ from tests.support.releases import LAST_RELEASE, build_release, need_commit
 ROLLING = ("--instate", "--skip-handler")
 ERROR = 'panic: bad release"; run `stagger cancel`'
 QUOTED = "panic: bad release"
-PATIENCE_S = 900
-QUIET_S = 45  # several draws, in which a turn would begin
+PATIENCE_S = 1200
+QUIET_S = 60  # for listening, and several draws, in which a turn would begin
+TRIAL_S, DELAY_S = 300, 1800
 
 pytestmark = alone.pytestmark
 setUpModule = alone.setUpModule
@@ -72,14 +75,26 @@ class RollingNetwork(outlook.Network):
                 agent,
             )
 
+    def wait_for_rows(self, readiness: str, count: int) -> Any:
+        """Waits until the last agent's table has so many rows of this kind with a version."""
+
+        def find_rows(status: Any) -> Any:
+            rows = status["validators"]["rows"]
+            found = [row for row in rows if row["readiness"] == readiness and row["running"]]
+            return len(found) == count and found
+
+        return self.wait_for(find_rows, self.agents[-1])
+
+    def has_version(self, agent: Agent, name: str = GOOD) -> bool:
+        return (self.find_home(agent) / "cosmovisor/current").resolve().name == name
+
     def wait_until_installed(self, agents: Iterable[Agent], name: str = GOOD) -> None:
-        def has_version(agent: Agent) -> bool:
-            current = (self.find_home(agent) / "cosmovisor/current").resolve().name
-            return current == name and agent.status()["state"] in ("IDLE", "DONE")
+        def is_done(agent: Agent) -> bool:
+            return self.has_version(agent, name) and agent.status()["state"] in ("IDLE", "DONE")
 
         for agent in agents:
             try:
-                poll(lambda agent=agent: has_version(agent), "it is installed", PATIENCE_S, 3)
+                poll(lambda agent=agent: is_done(agent), "it is installed", PATIENCE_S, 3)
             except AssertionError:
                 raise AssertionError(agent.command("status")[1] + agent.tail()) from None
 
@@ -158,24 +173,94 @@ class BadRelease(RollingNetwork):
         self.tx(self.agent, "pause", "--force")
         self.wait_for(lambda _: not self.find_hold(self.agents[2]))
 
-    def test_a_validator_that_the_chain_has_paused_gets_its_version(self) -> None:
-        self.spoil(self.agents[:2])
+    def test_a_validator_that_the_chain_has_paused_returns_without_the_held_version(self) -> None:
+        self.spoil(self.agents)
         self.start_agents("ask")
         unvoted = self.agents.pop()
-        self.fail_on_first_two(240)
-        self.confirm([unvoted])
+        due_at = time.time() + 300
+        self.fail_on_first_two(300)
         self.wait_for_hold(unvoted)
-        self.wait_until_installed([unvoted])
+        self.assertNotIn("upgrade go", self.type(unvoted, "status"))
+        self.confirm([unvoted])
+        self.wait_for(lambda _: time.time() > due_at + 10)
+        self.wait_for(lambda status: status["signing"] and status["state"] == "DONE", unvoted)
+        self.assertFalse((unvoted.place / "tried").exists())
+
+    def test_rollbacks_of_operators_hold_it_and_a_proposal_is_not_hidden(self) -> None:
+        self.start_agents("ask")
+        self.assertEqual([row["running"] for row in self.wait_for_rows("in the set", 5)], [OLD] * 5)
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        for count, agent in enumerate(self.agents[:2], 1):
+            self.confirm([agent])
+            self.wait_until_installed([agent])
+            self.type(agent, "rollback")
+            undone = self.wait_for_rows("undone", count)
+        self.assertEqual(
+            {(row["cause"], bool(row["sha256"])) for row in undone}, {("rolled-back", True)}
+        )
+        for agent in self.agents[2:]:
+            self.wait_for_hold(agent)
+        for agent in self.agents:
+            self.assertNotIn("upgrade go", self.type(agent, "upgrade status"))
+
+        self.schedule("--name", "fixed", *ROLLING, ahead_s=3000)
+        for agent in self.agents[1:3]:
+            self.wait_for(lambda status: status["validators"]["proposal"], agent)
+        self.wait_for(lambda _: len(self.history()) == 2)
+        self.assertIn("undone", self.history()[0]["reason"])
+
+
+class SevenValidators(RollingNetwork):
+    count = 7
+
+    def find_first(self) -> Agent:
+        """Returns the host for whose trial all others wait, without a warning or a request."""
+        first = self.wait_for(lambda _: [one for one in self.agents if self.has_version(one)])[0]
+        for agent in (one for one in self.agents if one is not first):
+            status = agent.status()
+            wait = status["upgrade"]["first_trial"]
+            self.assertEqual(wait["moniker"], f"validator-{first.number}")
+            self.assertIn(wait["moniker"], self.type(agent, "status"))
+            self.assertTrue(0 < wait["left_ms"] < 600_000, wait)
+            self.assertEqual(status["errand"], "none")
+            self.assertEqual([one for one in status["concerns"] if one["level"] != "info"], [])
+        return first
+
+    def test_the_wait_outlasts_the_plans_time_and_the_first_host(self) -> None:
+        self.start_agents()
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=240)
+        first = self.find_first()
+        self.wait_until_installed([first])
+        first.stop()
+        os.kill(self.net.pid(first.number), signal.SIGKILL)
+        self.agents.remove(first)
+        self.agent = self.agents[0]
+        time.sleep(DELAY_S - 300)
+        self.assertEqual([agent.number for agent in self.agents if self.has_version(agent)], [])
+        self.wait_until_installed(self.agents)
+        self.assertEqual(self.agent.status()["validators"]["upgrade"], GOOD)
+        print(self.type(self.agent, "upgrade status"))
+
+    def test_without_gossip_no_one_waits(self) -> None:
+        for agent in self.agents:
+            agent.write(gossip__off="yes")
+        self.start_agents()
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        began_at = time.time()
+        self.wait_until_installed(self.agents)
+        self.assertLess(time.time() - began_at, TRIAL_S)
 
 
 class WithLastRelease(RollingNetwork):
     """The last two agents are of the last release."""
 
+    count = 7
+
     def setUp(self) -> None:
         need_commit(LAST_RELEASE)
         older = build_release(Path(STAGGER).parent, LAST_RELEASE)
         super().setUp()
-        self.older = self.agents[3:]
+        self.older = self.agents[-2:]
         for agent in self.older:
             agent.words = lambda agent=agent: [str(older), "run", "--config", str(agent.conf)]
 
@@ -184,6 +269,11 @@ class WithLastRelease(RollingNetwork):
 
     def test_the_failures_of_the_others_hold_them_until_a_fix(self) -> None:
         self.play_bad_release(failing=self.agents[:2], held=self.older[0])
+
+    def test_a_good_release_completes(self) -> None:
+        self.start_agents()
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=3000)
+        self.wait_until_installed(self.agents)
 
     def play_bad_release(self, failing, held) -> None:
         self.spoil(self.agents)

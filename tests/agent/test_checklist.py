@@ -117,7 +117,7 @@ class Kira(outlook.Network):
         self.schedule("--name", GOOD, "--instate", "--skip-handler", ahead_s=900)
         views = expect_rows(self.agent, "ahead", confirmation="missing", install="waits")
         type_command(self.agent, views, "confirmation")
-        expect_rows(self.agent, "ahead", install="requested", fallback=None)
+        expect_rows(self.agent, "ahead", confirmation="ok", install="waits", fallback=None)
         self.type(self.agent, "unhold")
         expect_rows(self.agent, "ahead", install="ok")
 

@@ -317,6 +317,12 @@ class OneHost(Kira):
         wait_for_situation(self.agent, "version_fails")
         self.assertEqual(self.pager.list_lines("over", kind="unready"), [])
 
+    def test_the_first_blocks_of_the_return_end_that_page(self) -> None:
+        self.reach_halt_after_failed_rehearsal()
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt") == 1)
+        self.wait_for_state(self.agent, "ENROLLED")
+        poll(lambda: self.pager.list_lines("over", kind="unready"), "its end", 20, 1)
+
     def test_a_fix_ends_that_page(self) -> None:
         self.reach_halt_after_failed_rehearsal()
         self.prepare(self.agent, GOOD, GOOD)
@@ -340,6 +346,18 @@ class LeftBehind(Kira):
         self.wait_on("alone-2", 1)
         self.wait_for_return()
 
+    def test_a_fork_that_returns_by_itself_pages_no_one(self) -> None:
+        for agent in self.agents:
+            home = self.find_home(agent)
+            program = home / "cosmovisor/upgrades" / GOOD / "bin/node"
+            crash = f'[ "$1 $3" = "start {home}" ] && sleep 8 && echo "panic: no" && exit 2'
+            program.write_text(program.read_text().replace("\nexec ", f"\n{crash}\nexec "))
+        self.start_agents()
+        self.schedule("--name", GOOD, "--new-chain-id", "alone-2", ahead_s=120)
+        self.wait_for(lambda status: (status["upgrade"] or {}).get("attempt") == 1)
+        self.wait_for_state(self.agent, "ENROLLED")
+        self.assertEqual(self.pager.list_pages(), [])
+
     def test_a_node_that_freezes_in_the_trial_is_restarted(self) -> None:
         freeze_first_start(self.program, GOOD, 3)
         self.start_agents()
@@ -353,12 +371,12 @@ class LeftBehind(Kira):
         self.schedule_without_own_vote("--instate", "--skip-handler")
         self.wait_for_return()
 
-    def test_one_that_lacks_the_version_is_paged_and_not_asked_to_confirm(self) -> None:
+    def test_one_that_lacks_the_version_of_a_rolling_upgrade_returns_too(self) -> None:
         self.program.unlink()
         self.start_agents()
         self.schedule_without_own_vote("--instate", "--skip-handler")
-        poll(lambda: self.pager.list_pages("away"), "a page", 200, 2)
-        self.assertNotIn("upgrade go", wait_for_code(self.agent, "out-of-set")["text"])
+        self.wait_for(lambda status: status["state"] == "DONE" and status["signing"])
+        self.assertEqual(self.pager.list_pages("away"), [])
 
     def test_a_missed_switch_asks_for_what_is_still_missing(self) -> None:
         self.program.unlink()

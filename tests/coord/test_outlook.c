@@ -104,6 +104,20 @@ static struct outlook_tally count_hosts(int ready, int lacking, int trying)
     return tally;
 }
 
+static void missing_votes_below_the_minimum_are_never_enough(void **)
+{
+    const struct outlook_timing timing = {.left_ms = 1000, .cancel_ms = 1000};
+    struct outlook_tally tally = count_hosts(3, 0, 0);
+    tally.min_validators = 4;
+    assert_int_equal(outlook_decide(&tally).answer, OUTLOOK_WILL_CONTINUE);
+    outlook_count(&tally, OUTLOOK_LEAVING, 1);
+    const struct outlook outlook = outlook_decide(&tally);
+    assert_int_equal(outlook.answer, OUTLOOK_NOT_KNOWN);
+    assert_int_equal(outlook_choose_alert(&outlook, &timing), OUTLOOK_WARN);
+    tally.min_validators = 3;
+    assert_int_equal(outlook_decide(&tally).answer, OUTLOOK_WILL_CONTINUE);
+}
+
 static void first_tries_alert_no_one(void **state)
 {
     (void)state;
@@ -312,6 +326,7 @@ int main(void)
         cmocka_unit_test(answer_weighs_power_and_needs_the_votes),
         cmocka_unit_test(page_leaves_time_to_cancel),
         cmocka_unit_test(missing_agents_page_no_one),
+        cmocka_unit_test(missing_votes_below_the_minimum_are_never_enough),
         cmocka_unit_test(first_tries_alert_no_one),
         cmocka_unit_test(count_has_its_margin),
         cmocka_unit_test(a_share_is_rounded_to_the_side_of_its_answer),

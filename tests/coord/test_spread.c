@@ -1,4 +1,4 @@
-/* Tests when the failures of others hold a rolling plan's turn (coord/spread.h). */
+/* Tests when the reports of others withhold a rolling plan's turn (coord/spread.h). */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -16,13 +16,14 @@ static const char VERSION[] = "v2";
 static const struct spread_report undone = {.plan = PLAN, .result = SPREAD_UNDONE};
 static const struct spread_report passed = {.plan = PLAN, .result = SPREAD_PASSED};
 static const struct spread_tally two_undone = {.plan = PLAN, .undone = 2};
+static const struct spread_turn listened = {.ability = SPREAD_ABLE, .first_ms = SPREAD_LISTEN_MS};
 
 static enum spread_answer decide_by_reports(const struct spread_report *reports, size_t count)
 {
     struct spread_tally tally = {.plan = PLAN};
     for (size_t i = 0; i < count; i++)
         (void)spread_count(&tally, &reports[i]);
-    return spread_decide(&tally, &(struct spread_turn){});
+    return spread_decide(&tally, &listened);
 }
 
 #define DECIDE(...)                                                                                \
@@ -32,14 +33,14 @@ static enum spread_answer decide_by_reports(const struct spread_report *reports,
 
 static void test_two_failures_hold(void **)
 {
-    assert_int_equal(DECIDE(undone), SPREAD_TOO_FEW_FAILED);
+    assert_int_equal(DECIDE(undone), SPREAD_IS_FIRST);
     assert_int_equal(DECIDE(undone, undone), SPREAD_HOLDS);
     assert_int_equal(DECIDE(undone, undone, undone), SPREAD_HOLDS);
 }
 
 static void test_one_success_lifts(void **)
 {
-    const struct spread_report passed_and_left = {PLAN, SPREAD_PASSED, .has_left = true};
+    const struct spread_report passed_and_left = {PLAN, SPREAD_PASSED, .presence = SPREAD_LEFT};
     assert_int_equal(DECIDE(undone, undone, undone, passed), SPREAD_WORKS_ELSEWHERE);
     assert_int_equal(DECIDE(passed_and_left, undone, undone), SPREAD_WORKS_ELSEWHERE);
 }
@@ -49,22 +50,147 @@ static void test_other_reports_neither_hold_nor_lift(void **)
     const struct spread_report others[] = {
         {.plan = EARLIER_PLAN, .result = SPREAD_UNDONE},
         {.plan = EARLIER_PLAN, .result = SPREAD_PASSED},
-        {.plan = PLAN, .result = SPREAD_UNDONE, .has_left = true},
+        {.plan = EARLIER_PLAN, .result = SPREAD_TRYING, .validator = 1},
+        {.plan = PLAN, .result = SPREAD_UNDONE, .presence = SPREAD_LEFT},
         {.plan = PLAN, .result = SPREAD_UNTRIED},
-        {.plan = PLAN, .result = SPREAD_PASSED + 1},
+        {.plan = PLAN, .result = SPREAD_TRYING + 1},
         {}};
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
-        assert_int_equal(DECIDE(undone, others[i]), SPREAD_TOO_FEW_FAILED);
+        assert_int_equal(DECIDE(undone, others[i]), SPREAD_IS_FIRST);
         assert_int_equal(DECIDE(undone, undone, others[i]), SPREAD_HOLDS);
     }
     const struct spread_report of_no_plan = {.result = SPREAD_UNDONE};
     assert_false(spread_count(&(struct spread_tally){}, &of_no_plan));
 }
 
-static void test_a_validator_that_needs_the_version_is_not_held(void **)
+/* This validator is number 0. */
+static struct spread_report make_report(uint32_t validator, enum spread_result result, uint64_t lot)
 {
-    assert_int_equal(spread_decide(&two_undone, &(struct spread_turn){.is_paused_for_plan = true}),
-                     SPREAD_IS_NEEDED);
+    return (struct spread_report){
+        .plan = PLAN, .result = result, .validator = validator, .lot = lot};
+}
+
+static void test_a_turn_comes_first_and_then_the_lowest_lot(void **)
+{
+    for (enum spread_result own = SPREAD_OFFERED; own <= SPREAD_QUEUED; own++)
+        for (enum spread_result other = SPREAD_OFFERED; other <= SPREAD_TRYING; other++) {
+            assert_int_equal(DECIDE(make_report(0, own, 5), make_report(1, other, 6)),
+                             other > own ? SPREAD_AWAITS_FIRST : SPREAD_IS_FIRST);
+            assert_int_equal(DECIDE(make_report(0, own, 5), make_report(1, other, 4)),
+                             other >= own ? SPREAD_AWAITS_FIRST : SPREAD_IS_FIRST);
+        }
+    assert_int_equal(DECIDE(make_report(1, SPREAD_TRYING, 1), passed), SPREAD_WORKS_ELSEWHERE);
+}
+
+static void test_only_a_trial_outlasts_the_silence_of_its_agent(void **)
+{
+    for (enum spread_result result = SPREAD_OFFERED; result <= SPREAD_TRYING; result++) {
+        struct spread_report silent = make_report(1, result, 1);
+        silent.is_stale = true;
+        assert_int_equal(DECIDE(silent),
+                         result == SPREAD_TRYING ? SPREAD_AWAITS_FIRST : SPREAD_IS_FIRST);
+    }
+}
+
+static void test_a_failure_that_has_put_its_validator_out_is_waited_for(void **)
+{
+    struct spread_report out = make_report(1, SPREAD_UNDONE, 1);
+    out.presence = SPREAD_PUT_OUT;
+    assert_int_equal(DECIDE(undone, out), SPREAD_AWAITS_FIRST);
+    out.spent_ms = SPREAD_DELAY_MS;
+    assert_int_equal(DECIDE(undone, out), SPREAD_IS_FIRST);
+}
+
+static void test_a_validator_that_has_spent_its_time_comes_last(void **)
+{
+    struct spread_report own = make_report(0, SPREAD_QUEUED, 1);
+    own.spent_ms = SPREAD_DELAY_MS;
+    assert_int_equal(DECIDE(own, make_report(1, SPREAD_OFFERED, 2)), SPREAD_AWAITS_FIRST);
+    assert_int_equal(DECIDE(own), SPREAD_IS_FIRST);
+}
+
+static void test_an_agent_listens_again_after_each_wait(void **)
+{
+    const struct spread_tally alone = {.plan = PLAN};
+    const struct spread_tally behind = {.plan = PLAN, .first = make_report(1, SPREAD_OFFERED, 1)};
+    struct spread_turn turn = {.ability = SPREAD_ABLE};
+    assert_int_equal(spread_pass_time(&alone, &turn, true, SPREAD_LISTEN_MS - 1), 0);
+    assert_int_equal(spread_decide(&alone, &turn), SPREAD_LISTENS);
+    assert_int_equal(spread_pass_time(&behind, &turn, true, 1), SPREAD_LISTEN_MS);
+    assert_int_equal(spread_decide(&alone, &turn), SPREAD_LISTENS);
+    (void)spread_pass_time(&alone, &turn, true, SPREAD_LISTEN_MS);
+    assert_int_equal(spread_decide(&alone, &turn), SPREAD_IS_FIRST);
+    turn.ability = SPREAD_HINDERED;
+    assert_int_equal(spread_choose_report(&turn), SPREAD_UNTRIED);
+    assert_int_equal(spread_decide(&alone, &turn), SPREAD_IS_FIRST);
+    turn.ability = SPREAD_UNABLE;
+    assert_int_equal(spread_decide(&alone, &turn), SPREAD_CANNOT_GO);
+    (void)spread_pass_time(&alone, &turn, true, 1);
+    assert_int_equal(turn.first_ms, 0);
+}
+
+static void test_time_counts_only_while_someone_is_delayed(void **)
+{
+    struct spread_tally tally = {.plan = PLAN, .first = make_report(1, SPREAD_QUEUED, 1)};
+    struct spread_turn turn = {};
+    assert_int_equal(spread_pass_time(&tally, &turn, true, 7), 7);
+    assert_int_equal(spread_pass_time(&tally, &turn, false, 7), 0);
+    tally.undone = SPREAD_UNDONE_MIN;
+    assert_int_equal(spread_pass_time(&tally, &turn, true, 7), 0);
+}
+
+static void test_an_overdue_trial_is_estimated_by_the_limit(void **)
+{
+    struct spread_tally tally = {.plan = PLAN, .first = make_report(1, SPREAD_TRYING, 1)};
+    tally.first.spent_ms = 10 * MINUTE_MS;
+    assert_in_range(spread_estimate_wait_ms(&tally, -2 * MINUTE_MS), 3 * MINUTE_MS, 4 * MINUTE_MS);
+    assert_int_equal(spread_estimate_wait_ms(&tally, -9 * MINUTE_MS), 20 * MINUTE_MS);
+}
+
+static struct spread_prospect judge_prospect(const struct member_world *w)
+{
+    return spread_judge_prospect(&w->core, w->view, &(struct spread_turn){}, MINUTE_MS);
+}
+
+static void test_only_a_validator_that_could_go_offers_itself(void **)
+{
+    static struct member_world world;
+    struct member_world *w = world_begin(&world, nullptr);
+    world_blocks(w, 6);
+    assert_int_equal(judge_prospect(w).ability, SPREAD_ABLE);
+    assert_true(judge_prospect(w).has_room);
+    for (uint32_t other = 1; other <= 3; other++)
+        w->silent[other] = true;
+    world_blocks(w, 9);
+    assert_int_equal(judge_prospect(w).ability, SPREAD_ABLE);
+    assert_false(judge_prospect(w).has_room);
+    world_plan(w, 60 * MINUTE_MS, false);
+    assert_int_equal(judge_prospect(w).ability, SPREAD_UNABLE);
+    assert_int_equal(judge_prospect(w).obstacle, REASON_NO_YES_VOTE);
+    world_plan(w, 60 * MINUTE_MS, true);
+    world_command(w, COMMAND_HOLD, 0);
+    assert_int_equal(judge_prospect(w).obstacle, REASON_HOLD);
+    world_command(w, COMMAND_UNHOLD, 0);
+    world_command(w, COMMAND_PAUSE, MINUTE_MS);
+    assert_int_equal(judge_prospect(w).obstacle, REASON_BUSY);
+    world_close(w);
+}
+
+static void test_a_node_that_is_down_can_go_without_a_budget(void **)
+{
+    static struct member_world world;
+    struct member_world *w = world_begin(&world, nullptr);
+    w->silent[1] = w->silent[2] = true;
+    w->node.up = false;
+    world_tell_node(w);
+    world_blocks(w, 9);
+    assert_int_equal(judge_prospect(w).ability, SPREAD_ABLE);
+    assert_true(judge_prospect(w).has_room);
+    world_close(w);
+}
+
+static void test_a_node_that_has_missed_a_halt_is_not_held(void **)
+{
     assert_int_equal(spread_decide(&two_undone, &(struct spread_turn){.has_missed_halt = true}),
                      SPREAD_IS_NEEDED);
 }
@@ -82,8 +208,8 @@ static void add_request(struct requests *requests, enum request_owner owner, con
 static enum spread_answer decide_by_requests(const struct requests *requests,
                                              enum coord_state state, enum coord_errand errand)
 {
-    const struct coord_memory memory = {.state = state, .errand = errand};
-    const struct spread_turn turn = spread_describe_turn(requests, &memory, PLAN, VERSION);
+    const struct coord core = {.memory = {.state = state, .errand = errand}};
+    const struct spread_turn turn = spread_describe_turn(requests, &core, PLAN, VERSION);
     return spread_decide(&two_undone, &turn);
 }
 
@@ -118,15 +244,19 @@ static void test_a_host_reports_only_a_verdict(void **)
     static const struct {
         struct spread_trial trial;
         enum spread_result result;
-    } cases[] = {{{REQUEST_DONE, .is_in_place = true}, SPREAD_PASSED},
-                 {{REQUEST_FAILED, .is_given_up = true}, SPREAD_UNDONE},
-                 {{REQUEST_CANCELLED, .is_given_up = true}, SPREAD_UNDONE},
-                 {{REQUEST_CARRIED_OUT, .is_in_place = true}, SPREAD_UNTRIED},
-                 {{REQUEST_REPLACED, .is_in_place = true}, SPREAD_UNTRIED},
-                 {{.stage = REQUEST_DONE}, SPREAD_UNTRIED},
-                 {{REQUEST_DONE, .is_given_up = true, .is_in_place = true}, SPREAD_UNTRIED},
-                 {{.stage = REQUEST_FAILED}, SPREAD_UNTRIED},
-                 {{.stage = REQUEST_CANCELLED}, SPREAD_UNTRIED}};
+    } cases[] = {
+        {{REQUEST_DONE, .was_installed = true}, SPREAD_PASSED},
+        {{REQUEST_FAILED, .is_given_up = true}, SPREAD_UNDONE},
+        {{REQUEST_CANCELLED, .is_given_up = true}, SPREAD_UNDONE},
+        {{REQUEST_REPLACED, .is_given_up = true}, SPREAD_UNDONE},
+        {{REQUEST_REPLACED, .was_installed = true, .is_previous_back = true}, SPREAD_UNDONE},
+        {{REQUEST_DONE, .was_installed = true, .is_previous_back = true}, SPREAD_UNDONE},
+        {{REQUEST_CARRIED_OUT, .was_installed = true}, SPREAD_UNTRIED},
+        {{REQUEST_REPLACED, .was_installed = true}, SPREAD_UNTRIED},
+        {{REQUEST_DONE, .is_previous_back = true}, SPREAD_UNTRIED},
+        {{REQUEST_DONE, .is_given_up = true}, SPREAD_UNTRIED},
+        {{REQUEST_FAILED, .was_installed = true, .is_previous_back = true}, SPREAD_UNTRIED},
+        {{REQUEST_CANCELLED, .is_previous_back = true}, SPREAD_UNTRIED}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
         assert_int_equal(spread_judge_trial(&cases[i].trial), cases[i].result);
 }
@@ -143,16 +273,16 @@ static void test_a_validator_has_left_unless_it_is_on_a_turn(void **)
     world_put(w, PUT_OUT, false);
     world_blocks(w, 6);
     assert_false(world_in_set(w, ON_TURN));
-    assert_false(spread_has_validator_left(w->view, STAYING));
-    assert_false(spread_has_validator_left(w->view, ON_TURN));
-    assert_true(spread_has_validator_left(w->view, BY_HAND));
-    assert_true(spread_has_validator_left(w->view, PUT_OUT));
-    assert_true(spread_has_validator_left(w->view, VALIDATOR_NONE));
+    assert_int_equal(spread_find_presence(w->view, STAYING), SPREAD_PRESENT);
+    assert_int_equal(spread_find_presence(w->view, ON_TURN), SPREAD_PRESENT);
+    assert_int_equal(spread_find_presence(w->view, BY_HAND), SPREAD_LEFT);
+    assert_int_equal(spread_find_presence(w->view, PUT_OUT), SPREAD_PUT_OUT);
+    assert_int_equal(spread_find_presence(w->view, VALIDATOR_NONE), SPREAD_LEFT);
     world_blocks(w, 10 * MINUTE_MS / WORLD_BLOCK_MS);
-    assert_true(spread_has_validator_left(w->view, ON_TURN));
+    assert_int_equal(spread_find_presence(w->view, ON_TURN), SPREAD_PUT_OUT);
     world_put(w, BY_HAND, true);
     world_blocks(w, 3);
-    assert_false(spread_has_validator_left(w->view, BY_HAND));
+    assert_int_equal(spread_find_presence(w->view, BY_HAND), SPREAD_PRESENT);
     world_close(w);
 }
 
@@ -162,7 +292,16 @@ int main(void)
         cmocka_unit_test(test_two_failures_hold),
         cmocka_unit_test(test_one_success_lifts),
         cmocka_unit_test(test_other_reports_neither_hold_nor_lift),
-        cmocka_unit_test(test_a_validator_that_needs_the_version_is_not_held),
+        cmocka_unit_test(test_a_turn_comes_first_and_then_the_lowest_lot),
+        cmocka_unit_test(test_only_a_trial_outlasts_the_silence_of_its_agent),
+        cmocka_unit_test(test_a_failure_that_has_put_its_validator_out_is_waited_for),
+        cmocka_unit_test(test_a_validator_that_has_spent_its_time_comes_last),
+        cmocka_unit_test(test_an_agent_listens_again_after_each_wait),
+        cmocka_unit_test(test_time_counts_only_while_someone_is_delayed),
+        cmocka_unit_test(test_an_overdue_trial_is_estimated_by_the_limit),
+        cmocka_unit_test(test_only_a_validator_that_could_go_offers_itself),
+        cmocka_unit_test(test_a_node_that_is_down_can_go_without_a_budget),
+        cmocka_unit_test(test_a_node_that_has_missed_a_halt_is_not_held),
         cmocka_unit_test(test_a_turn_finishes_once_its_pause_is_sent),
         cmocka_unit_test(test_only_a_typed_request_for_the_version_passes),
         cmocka_unit_test(test_a_host_reports_only_a_verdict),

@@ -42,6 +42,7 @@ from tests.support.repository import served
 from tests.support.wire import Account, broadcast, coins_to_self
 
 OLD, GOOD, NEXT = "v0.4.13", "v0.4.14", "v0.4.16"
+FIRST_TRIAL_S = 360  # for which the others wait with a rolling plan
 AHEAD_S = 80  # the agents look at the plan every 30 s
 TRIAL = 60
 # the longest gap between blocks: a round without its proposer, plus slack for this machine
@@ -341,6 +342,7 @@ def cancel_and_confirm_again(host: Host, patience_s: float) -> None:
 
 def play_rolling_upgrade(fleet: ForkFleet) -> None:
     """A plan without a halt: the agents install it in turns, before its time."""
+    fleet.patience_s += FIRST_TRIAL_S
     poll(
         lambda: fleet.hosts[0].talk({"command": "hold"}).get("ok"),
         "agent 0 is held",

@@ -12,6 +12,7 @@ import time
 from typing import IO
 
 from tests.fleet.fork import (
+    FIRST_TRIAL_S,
     GOOD,
     TRIAL,
     ForkFleet,
@@ -162,6 +163,7 @@ def play_failing_installs(fleet: BesideFleet) -> None:
 
 def play_rolling_upgrade(fleet: BesideFleet) -> None:
     """A plan without a halt: node, resource and reboot take one turn together."""
+    fleet.patience_s += FIRST_TRIAL_S
     fleet.propose(
         GOOD,
         1,

@@ -48,6 +48,12 @@ static void sentries_are_own_or_few_peers_without_a_validator(void **state)
     assert_false(sentries_hide_node(&facts));
     facts.seeks_peers = false;
     assert_true(sentries_hide_node(&facts));
+    facts = (struct sentry_facts){.peers = 4, .members = 5, .knows_validators = true};
+    assert_false(sentries_hide_node(&facts));
+    facts.own_peers = 4;
+    assert_true(sentries_hide_node(&facts));
+    facts = (struct sentry_facts){.peers = 2, .members = 3, .knows_validators = true};
+    assert_true(sentries_hide_node(&facts));
 }
 
 static void note_is_read_only_for_its_plan_and_leaves_the_statement(void **state)

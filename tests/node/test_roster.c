@@ -3,11 +3,13 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 #include "node/base/json_value.h"
+#include "node/command/roster_print.h"
 #include "node/upgrade/checklist.h"
 #include "node/upgrade/roster.h"
 
@@ -75,6 +77,44 @@ static void test_a_missing_yes_needs_a_call(void **)
     }
 }
 
+static void test_a_version_differs_only_from_one_that_most_run(void **)
+{
+    static const char *const versions[] = {"v2", "v1", "", "v2", "v1", "v1"};
+    for (size_t i = 0; i < sizeof versions / sizeof *versions; i++) {
+        memcpy(entries[i].running, versions[i], strlen(versions[i]) + 1);
+        entries[i].is_compared = i < 5;
+    }
+    roster_compare_versions(entries, VALIDATORS);
+    for (size_t i = 0; i < VALIDATORS; i++)
+        assert_false(entries[i].differs);
+    entries[5].is_compared = true;
+    roster_compare_versions(entries, VALIDATORS);
+    for (size_t i = 0; i < VALIDATORS; i++)
+        assert_int_equal(entries[i].differs, i == 0 || i == 3);
+}
+
+static void test_equal_rows_are_folded_and_no_readiness_is_cut(void **)
+{
+    constexpr size_t MANY = 1000;
+    static const char readiness[] = "started, but does not answer";
+    static struct roster_entry many[MANY];
+    char *text = nullptr;
+    size_t size, lines = 0;
+    for (size_t i = 0; i < MANY; i++)
+        many[i] =
+            (struct roster_entry){.address = records[0].consensus,
+                                  .readiness = {i < 20 ? ROSTER_CALL : ROSTER_OPEN, readiness}};
+    json_auto_t *roster = roster_build(many, MANY);
+    FILE *out = open_memstream(&text, &size);
+    roster_print(out, roster, "");
+    assert_int_equal(fclose(out), 0);
+    for (const char *at = text; (at = strstr(at, readiness)) != nullptr; at++)
+        lines++;
+    assert_in_range(lines, 21, 30);
+    assert_non_null(strstr(text, "975"));
+    free(text);
+}
+
 static void test_a_failure_cannot_end_its_quotation(void **)
 {
     entries[0].is_own = true;
@@ -132,6 +172,9 @@ int main(void)
         cmocka_unit_test_setup(test_calls_come_first_and_a_long_table_folds_the_well,
                                make_ready_validators),
         cmocka_unit_test_setup(test_a_missing_yes_needs_a_call, make_ready_validators),
+        cmocka_unit_test_setup(test_a_version_differs_only_from_one_that_most_run,
+                               make_ready_validators),
+        cmocka_unit_test(test_equal_rows_are_folded_and_no_readiness_is_cut),
         cmocka_unit_test_setup(test_a_failure_cannot_end_its_quotation, make_ready_validators),
         cmocka_unit_test_setup(test_a_different_validators_row_has_only_the_cause,
                                make_ready_validators),

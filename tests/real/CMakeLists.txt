@@ -57,6 +57,7 @@ foreach(story IN ITEMS switch registry container alone) # they need root; the la
     stagger_script(real_rehearsal_${story} real 2400 ${with_peers})
 endforeach()
 stagger_script(real_bad_release real 3600 ${with_peers})
+stagger_script(real_first_trial real 3600 ${with_peers})
 stagger_script(real_halt_rollback real 3600 ${with_peers})
 stagger_script(real_outlook_alerts real 1800 ${with_peers})
 stagger_script(real_outlook_releases real 1800 ${with_peers})

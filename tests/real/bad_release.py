@@ -68,7 +68,7 @@ def play_bad_release(fleet: AskingFleet) -> None:
 def play_fixed_plan(fleet: AskingFleet) -> None:
     schedule_and_confirm(fleet, NEXT, 2)
     for host in fleet.hosts:
-        host.wait_until(lambda host=host: list_starts(host)[-1] == NEXT, f"runs {NEXT}")
+        poll(lambda host=host: list_starts(host)[-1] == NEXT, f"{NEXT} runs", PATIENCE_S, 2)
     fleet.wait_all_sign()
     assert not any(find_hold(host) for host in fleet.hosts)
     report(fleet.hosts[0].type("upgrade status"))

@@ -62,15 +62,19 @@ def install_release(fleet: DivergingFleet, patched: DivergingHost, planned: Dive
     planned.await_release()
 
 
-def halt_chain(fleet: DivergingFleet, odd_hosts: list[DivergingHost]) -> int:
-    """Returns the height that the chain waits for."""
-    account = Account(fleet.net, VALIDATORS - 1)
+def send_trigger(fleet: DivergingFleet, sender: int) -> None:
+    account = Account(fleet.net, sender)
     coin = field(1, "ukex") + field(2, "1")
     transfer = field(1, account.address) + field(2, TRIGGER) + field(3, coin)
     sent = account.send(
-        any_of("/cosmos.bank.v1beta1.MsgSend", transfer), chain_id=OLD_CHAIN, node=VALIDATORS - 1
+        any_of("/cosmos.bank.v1beta1.MsgSend", transfer), chain_id=OLD_CHAIN, node=sender
     )
     assert sent["code"] == 0, sent
+
+
+def halt_chain(fleet: DivergingFleet, odd_hosts: list[DivergingHost]) -> int:
+    """Returns the height that the chain waits for."""
+    send_trigger(fleet, VALIDATORS - 1)
     for host in odd_hosts:
         host.wait_until(lambda host=host: host.read_signed()[1] >= ROUNDS, "votes in vain")
     hashes = {host.ask_node("abci_info")["response"]["last_block_app_hash"] for host in fleet.hosts}

@@ -184,6 +184,10 @@ def upgrade_in_turns(fleet: GuidedFleet) -> None:
     )
     fleet.each(GuidedHost.vote_and_confirm)
     fleet.each(lambda host: host.prepare(ROLLING))
+    fleet.hosts[0].wait_until(
+        lambda: sum(host.version() == ROLLING for host in fleet.hosts) > 1,
+        "sees the first trial pass",
+    )
     for host in fleet.hosts:
         host.wait_until(lambda host=host: host.version() == ROLLING, f"runs {ROLLING}")
     fleet.wait_done(ROLLING)

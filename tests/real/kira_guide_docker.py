@@ -35,6 +35,7 @@ from tests.support.net import need_stagger, skip
 VALIDATORS = 4
 VOTE_S, AHEAD_S, DAY_S = 40, 240, 86400
 ADVICE_S = 30  # for status to notice that its advice was followed
+UPGRADE_S = 1200  # for a first trial, and the turns after it
 SECOND_HANDLER = "v0.4.15"
 # It passes the rehearsal, whose home is elsewhere.
 FAILING_VERSION = """#!/bin/sh
@@ -204,7 +205,7 @@ def wait_for_rehearsal(host: ContainerHost) -> None:
 
 def check_outcome(network: Network) -> None:
     def check_host(host: ContainerHost) -> None:
-        host.wait_until(lambda: host.runs_image(network.image), "runs the expected image")
+        host.wait_until(lambda: host.runs_image(network.image), "runs the image", UPGRADE_S)
         wait_until_at_rest(host)
         assert host.runs_image(network.image) and host.read_head()[0] == network.chain_id
 

@@ -31,6 +31,7 @@ SCRIPTS = {
     "real_rehearsal_container": "tests.real.rehearsal container",
     "real_rehearsal_alone": "tests.real.rehearsal alone",
     "real_bad_release": "tests.real.bad_release",
+    "real_first_trial": "tests.real.first_trial",
     "real_halt_rollback": "tests.real.halt_rollback",
     "real_outlook_alerts": "tests.real.outlook alerts",
     "real_outlook_releases": "tests.real.outlook releases",

@@ -139,10 +139,9 @@ def never_voted(fleet):
     height = upgrade.wait_over()
     assert who in net.members(height), f"block {height}: still paused, and the chain lives?"
     assert set(net.members(height + 2)) == set(net.members(1)) - {who}
-    assert statuses(net) == {i: "PAUSED" if i == SILENT else "ACTIVE" for i in range(VALIDATORS)}, statuses(net)
-    says(host, "by-upgrade", "had not voted YES", "returns by itself")
+    after = statuses(net, height + 1)
+    assert after == {i: "PAUSED" if i == SILENT else "ACTIVE" for i in range(VALIDATORS)}, after
     logged(host, "unpausing at once")
-    host.tell({"command": "unpause"})
     fleet.wait_all_sign()
     print(f"v3 in block {height}: {who} was back before, and paused by the chain", flush=True)
 

@@ -452,14 +452,6 @@ def fails(world: World) -> None:
     propose_upgrade(world, BAD, "--instate")
 
 
-@scene("out-of-set", says="paused this validator at an upgrade", limit_s=150)
-def paused_at_upgrade(world: World) -> None:
-    """It has not voted, and the others have."""
-    world.devnet("kira", 4, *VOTES)
-    world.ready(0, world.in_its_hands(0, GOOD))
-    propose_upgrade(world, GOOD, "--instate", "--skip-handler", votes=(1, 2, 3))
-
-
 @scene("halt-unexplained", says="`stagger upgrade give-up`", limit_s=900)
 def makes_no_blocks(world: World) -> None:
     """The new version starts everywhere, and signs nothing. Two other operators have given up."""

@@ -1,5 +1,5 @@
-"""Judges whether the agents learn from each other when the version of a rolling upgrade fails
-(`bad-release-stops`)."""
+"""Judges whether one validator at a time tries the version of a rolling upgrade, and whether the
+agents learn from each other when it fails (`bad-release-stops`)."""
 
 from ..history import FOREVER, Event, Run
 from ..judge.facts import Violation, Violations
@@ -7,14 +7,15 @@ from .history import HostRecord, NetworkHistory, Upgrade
 
 # from a rollback until all have heard of it, and a pause that was sent before is in force
 HEARD_S = 36
-# after which a report might not have been made or heard, or the chain pauses the validator
+TRIAL_S = 300  # for which a version runs before it can have passed
+DELAY_S = 25 * 60  # from its start, after which the others might no longer wait for a host
+# after which a report might not have been made or heard
 DISTURBANCES = (
     Event.AGENT_KILLED,
     Event.AGENT_KEPT_DOWN,
     Event.HOST_CRASHED,
     Event.LINK_CUT,
     Event.DISK_FULL,
-    Event.VOTE_MISSED,
 )
 
 
@@ -66,6 +67,33 @@ def judge_turns(history: NetworkHistory, upgrade: Upgrade) -> Violations:
                 yield Violation(run.at, "a release that has failed twice is tried again", detail)
 
 
+def is_on_trial(host: HostRecord, upgrade: Upgrade, at: float) -> bool:
+    """Returns whether the host has the version at this time, and the others still have to wait for
+    it. It also has it between two of its exits."""
+    runs = [run for run in list_runs(host, upgrade) if run.at < find_undoing(host, upgrade)]
+    return bool(runs) and runs[0].at <= at < min(runs[-1].ended_at, runs[0].at + DELAY_S)
+
+
+def might_have_passed(host: HostRecord, upgrade: Upgrade, at: float) -> bool:
+    return any(min(run.ended_at, at) - run.at >= TRIAL_S for run in list_runs(host, upgrade))
+
+
+def judge_first_trial(history: NetworkHistory, upgrade: Upgrade) -> Violations:
+    validators = [host for host in history.hosts if host.is_validator]
+    for host in validators:
+        for run in list_runs(host, upgrade)[:1]:
+            others = [other for other in validators if other is not host]
+            trying = [
+                other.number
+                for other in others
+                if is_on_trial(other, upgrade, run.at) and not is_disturbed(other, run.at)
+            ]
+            might_work = any(might_have_passed(other, upgrade, run.at) for other in others)
+            if trying and not might_work and not is_disturbed(host, run.at):
+                detail = f"host {host.number}, while hosts {trying} have it on trial"
+                yield Violation(run.at, "a release is tried twice at once", detail)
+
+
 def judge_holds(history: NetworkHistory, upgrade: Upgrade) -> Violations:
     """On a disturbed host, an installation can fail before its version has run."""
     for host in history.hosts:
@@ -86,5 +114,6 @@ def judge_holds(history: NetworkHistory, upgrade: Upgrade) -> Violations:
 
 def check_bad_release_stops(history: NetworkHistory) -> Violations:
     for upgrade in (upgrade for upgrade in history.upgrades if upgrade.kind == "rolling"):
+        yield from judge_first_trial(history, upgrade)
         yield from judge_turns(history, upgrade)
         yield from judge_holds(history, upgrade)

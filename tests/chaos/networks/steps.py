@@ -26,6 +26,7 @@ ENROLMENT_S = 300  # the least that agents accept
 STILL_S = ENROLMENT_S + 150
 CONFIRMATION_S = 40  # after the halt, if the operators have not confirmed before
 ROLLING_S = 100  # for the turn of each validator
+FIRST_TRIAL_S = 330  # for which all but one wait with a rolling upgrade
 FINAL_S = 30 * 60  # for which the next plan waits
 SPARE_HOME = FOLDER / "spare"
 SPARE_NUMBER = 30
@@ -199,7 +200,8 @@ async def upgrade_network(
         if not is_ready_for_plan(cluster):
             return
         number, is_rolling = len(history.upgrades) + 1, kind not in HALTING_KINDS
-        due_at = now() + SCHEDULING_S + seconds + is_rolling * ROLLING_S * cluster.layout.validators
+        turns_s = FIRST_TRIAL_S + ROLLING_S * cluster.layout.validators if is_rolling else 0
+        due_at = now() + SCHEDULING_S + seconds + turns_s
         era = history.find_era(cluster.find_needed_software()) if is_rolling else number
         software = f"v0.4.{int(FIRST_SOFTWARE.rpartition('.')[2]) + number}"
         upgrade = Upgrade(
