@@ -281,7 +281,7 @@ def draw_story(seed: int) -> Story:
 def list_unmet_needs(story: Story) -> set[str]:
     """Returns the facts that a step or one of its values needs, and that the story lacks. A drawn
     story has none."""
-    facts, unmet = read_facts(story), set()
+    facts, unmet = read_facts(story), set[str]()
     for step in story.steps:
         kind, own = find_kind(step), name_values(step)
         values = [
