@@ -278,13 +278,11 @@ class Network:
         return str(settings["empty_blocks"])
 
     def start_nodes(self) -> None:
-        """Starts the other nodes that are down, unless they keep the chain halted."""
+        """Starts the other nodes that are down, unless a halt or a shortage still needs them so."""
+        is_short = any(period.until > now() for period in self.recorder.history.shortages)
+        kept_down = HALTING_NODES if self.halts else HALTING_NODES[:-1] if is_short else ()
         for node in range(VALIDATORS):
-            if (
-                node != self.own_number
-                and node not in self.nodes
-                and not (self.halts and node in HALTING_NODES)
-            ):
+            if node != self.own_number and node not in self.nodes and node not in kept_down:
                 self.nodes[node] = self.spawn_node(node) if node in self.separate_nodes else None
         self.write_followers()
 
@@ -379,8 +377,8 @@ class Network:
         try:
             yield
         finally:
-            self.start_nodes()
             period.until = now()
+            self.start_nodes()
 
     async def send_as_trustee(self, trustee: int, *words: str, name: str = UPGRADE_NAME) -> bool:
         status, text = await self.processes.try_run(
