@@ -15,6 +15,8 @@ static bool is_young_outage(const struct incident *incident, const struct incide
 static enum incident_answer explain_outage(const struct incident *incident,
                                            const struct incident_facts *facts)
 {
+    if (facts->has_paged)
+        return INCIDENT_OUTAGE;
     if (facts->upgrade == COVER_ON_TIME && is_young_outage(incident, facts))
         return INCIDENT_IN_UPGRADE;
     if (incident_is_open(incident->answer))

@@ -14,6 +14,7 @@
  *   N2 the last alarm (alarm.h), the jail clock (jail_clock.h) and the rule of missed blocks
  *      (misses.h) open an incident whatever explains the outage.
  *   N3 being out of the set, or a halt of the chain, explains no outage.
+ *   N4 an outage that has paged is an incident, whatever work was planned.
  *
  * Example: a node freezes at 12:00, and a restart at 12:02 cures it. The incident lasts from 12:00
  * to the next signature, so the missed blocks are not the restart's. */
@@ -63,6 +64,7 @@ struct incident_facts {
     int64_t outage_since_ms; /* 0: there is no outage */
     enum incident_cover work, upgrade;
     bool is_restarting; /* without a turn */
+    bool has_paged;     /* the present outage has */
     bool has_penalty;
     bool has_signed; /* since it was last out of the set; true for a node that is no validator */
     bool does_alarm_ring, is_jail_near, misses_most;

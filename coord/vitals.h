@@ -154,6 +154,7 @@ struct vitals_run {
     int64_t status_ms;           /* and when that came, or else its first answer */
     int64_t height_ms;           /* since when it has shown that height */
     int64_t rose_ms;
+    int64_t gained_ms;     /* when it has last taken a block while it was catching up */
     uint64_t first_height; /* of the first of its answers in a row that has had a block */
     int64_t back_ms;       /* its first answer after it was down in the present outage */
 
@@ -311,8 +312,9 @@ struct vitals_feed {
 
 struct vitals_facts {
     enum vitals_role role;
-    bool is_wanted;     /* the node should be running now */
-    bool is_left_alone; /* no work of the agent's explains an exit */
+    bool is_wanted;        /* the node should be running now */
+    bool is_start_delayed; /* the gate holds it for a moment, and not for a witness */
+    bool is_left_alone;    /* no work of the agent's explains an exit */
     bool needs_peers;
     bool cannot_sign; /* it has a wrong key, or a signing state that no longer counts */
     struct vitals_pace pace;

@@ -86,6 +86,8 @@ static void take_answer(struct vitals *vitals, const struct vitals_answer *answe
         take_new_height(vitals, has_risen);
     (void)vitals_keep_later_block(&vitals->course.head, run->answer.block);
     pair_with_application(vitals);
+    if (has_risen && (answer->is_catching_up || vitals_is_far_behind(vitals)))
+        run->gained_ms = vitals->now_ms;
     vitals_take_sync(vitals, has_risen);
     note_return(vitals, has_risen);
 }

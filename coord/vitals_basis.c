@@ -100,7 +100,6 @@ bool vitals_was_restart_tried(const struct vitals *vitals)
     const struct vitals_run *run = &vitals->run;
     const bool began_in_outage =
         vitals->outage.since_ms != 0 && run->began_ms >= vitals->outage.since_ms;
-    const bool has_failed = vitals_has_run_ended(vitals) || !vitals_is_starting(vitals);
     return vitals_is_crashing(vitals) ||
-           (began_in_outage && has_failed && run->number != vitals->working.run);
+           (began_in_outage && !vitals_is_starting(vitals) && run->number != vitals->working.run);
 }

@@ -85,16 +85,17 @@ const char *vitals_name_stage(enum vitals_stage stage);
 bool vitals_has_run_ended(const struct vitals *vitals);
 /* Returns whether the driver sees no node, and none answers. */
 bool vitals_is_node_down(const struct vitals *vitals);
-/* Returns whether the run is opening, and has not used up the time of a start. */
+/* Returns whether the node is opening or waits at the gate for its first start, and has not used up
+ * the time of a start. One that keeps exiting, or signs without its RPC, is not starting. */
 bool vitals_is_starting(const struct vitals *vitals);
 /* Returns how long ago the run began, or VITALS_NEVER if that was before the agent's start. */
 int64_t vitals_measure_start_ms(const struct vitals *vitals);
 /* Returns how long the run has had to show that it works: since it has begun to answer in the present
- * outage, or else since its start. A slow start thus takes nothing from that time. */
+ * outage and has caught up, or else since its start. So neither takes anything from that time. */
 int64_t vitals_measure_chance_ms(const struct vitals *vitals);
-/* Returns whether the run has not answered yet, and began less than `usual_ms` ago, even if that was
- * before the agent's start. A restart would only begin that work again. */
-bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms);
+/* Returns for how long the run has been opening, even if it began before the agent's start; or
+ * VITALS_NEVER. */
+int64_t vitals_measure_opening_ms(const struct vitals *vitals);
 /* Returns how long the run has lasted, as far as this agent has seen it. */
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals);
 /* Returns how long the node has not answered although it should run, or 0. A node that answers

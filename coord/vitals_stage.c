@@ -137,14 +137,15 @@ int64_t vitals_measure_start_ms(const struct vitals *vitals)
 int64_t vitals_measure_chance_ms(const struct vitals *vitals)
 {
     const struct vitals_run *run = &vitals->run;
-    return vitals_measure_age_ms(vitals,
-                                 run->answers && run->back_ms != 0 ? run->back_ms : run->began_ms);
+    const int64_t ready_ms = run->gained_ms > run->back_ms ? run->gained_ms : run->back_ms;
+    return vitals_measure_age_ms(vitals, run->answers && ready_ms != 0 ? ready_ms : run->began_ms);
 }
 
-bool vitals_is_start_unfinished(const struct vitals *vitals, int64_t usual_ms)
+int64_t vitals_measure_opening_ms(const struct vitals *vitals)
 {
-    return vitals->run.stage == VITALS_OPENING &&
-           vitals_is_recent(vitals, find_beginning_ms(&vitals->run), usual_ms);
+    return vitals->run.stage == VITALS_OPENING
+               ? vitals_measure_age_ms(vitals, find_beginning_ms(&vitals->run))
+               : VITALS_NEVER;
 }
 
 int64_t vitals_measure_watched_run_ms(const struct vitals *vitals)
@@ -152,8 +153,19 @@ int64_t vitals_measure_watched_run_ms(const struct vitals *vitals)
     return vitals->now_ms - (vitals->run.began_ms != 0 ? vitals->run.began_ms : vitals->opened_ms);
 }
 
+/* Returns whether the gate delays the first start that this agent sees, as at a boot. */
+static bool is_first_start_delayed(const struct vitals *vitals)
+{
+    const bool has_run = vitals->run.began_ms != 0 || vitals->exits.count > 0;
+    return vitals->facts.is_start_delayed && !has_run && !vitals->run.answers;
+}
+
 bool vitals_is_starting(const struct vitals *vitals)
 {
+    if (vitals_is_crashing(vitals) || vitals_signs_without_rpc(vitals))
+        return false;
+    if (is_first_start_delayed(vitals))
+        return vitals_is_within(vitals, vitals->opened_ms, VITALS_START_LIMIT);
     const int64_t began_ms = find_beginning_ms(&vitals->run);
     return vitals->run.stage == VITALS_OPENING &&
            vitals_is_within(vitals, began_ms != 0 ? began_ms : vitals->opened_ms,

@@ -340,6 +340,16 @@ static bool is_due(const struct agent *agent)
     return plan->pending && instant_since(plan->upgrade_time, agent_now()) < PLAN_MS;
 }
 
+/* Returns whether the vote on an upgrade has just ended, or is about to. */
+static bool is_vote_ending(const struct agent *agent)
+{
+    const struct chain_proposals *proposals = agent_facts(agent)->proposals;
+    for (uint32_t i = 0; proposals && i < proposals->count; i++)
+        if (imaxabs(proposals->list[i].voting_end_s * 1000 - agent_now().ms) < PLAN_MS)
+            return true;
+    return false;
+}
+
 static bool is_own_vote_awaited(const struct agent *agent)
 {
     const struct chain_ballot *ballot = chain_unvoted(agent->chain, agent->self.account);
@@ -364,7 +374,8 @@ void agent_chain_beat(struct agent *agent)
     /* who is told to vote is heard soon after the vote */
     bool hurries = (agent->turn.hasty && can_act) || agent->core.told == REASON_NO_YES_VOTE ||
                    is_own_vote_awaited(agent) || agent->core.told == REASON_BY_UPGRADE ||
-                   is_due(agent) || is_outdated_by_block(agent, agent->queries.plan_asked_ms);
+                   is_due(agent) || is_vote_ending(agent) ||
+                   is_outdated_by_block(agent, agent->queries.plan_asked_ms);
     if (!agent->turn.started)
         return;
     report_inferred_exit(agent);

@@ -11,6 +11,7 @@
 #include "node/agent/recorder.h"
 #include "node/base/disk.h"
 #include "node/base/json_value.h"
+#include "node/base/recent.h"
 #include "node/state/need.h"
 #include "node/upgrade/agreed.h"
 #include "node/upgrade/report.h"
@@ -21,6 +22,7 @@
 #define BLOCKS_WAIT_MS (NEED_ANSWER_MS + 500) /* so that a question without an answer is late */
 #define UPGRADE_WAIT_MS 8000 /* a plan and its votes take several questions in a row */
 #define BLOCKS_AGAIN_MS 10
+#define PLAN_FRESH_MS 500
 
 /* --- requests for which the agent reads its facts again --- */
 
@@ -64,12 +66,10 @@ static bool does_jail_refuse(const struct agent *agent, const struct agent_reque
            expected_ms > agent_tolerated_downtime_ms(agent) / 2;
 }
 
-/* Returns whether the binary of KIRA's next upgrade is in this state. */
+/* Returns whether the binary of the next upgrade is in this state. */
 static bool is_next_binary(const struct agent *agent, enum ready_state state)
 {
     struct upgrade_report upgrade;
-    if (!settings_chain(agent->settings)->plans_have_time)
-        return false;
     report_collect(agent, &upgrade);
     bool is_in_state = upgrade.binary == state;
     report_release(&upgrade);
@@ -154,6 +154,21 @@ static void take_command(struct agent *agent, struct control_client *client,
         writer_ask_peers(agent);
 }
 
+/* Has the plan and a missing version looked for again, unless that was done a moment ago. The answer
+ * says whether to ask again. A node in a halt can leave such a question open. */
+static json_t *look_at_upgrade_again(struct agent *agent)
+{
+    const bool can_read =
+        can_read_own_node(agent) && !agent->instance.suspended && !agent->follow.halted;
+    const bool is_fresh = is_recent(agent->queries.plan_asked_ms, PLAN_FRESH_MS) ||
+                          is_recent(agent_facts(agent)->plan_at.read_ms, PLAN_FRESH_MS);
+    if (can_read && !is_fresh)
+        agent_ask_plan(agent);
+    const bool awaits_image = agent->runtime && upgrade_look_for_image(agent);
+    return json_pack("{s:b, s:b}", "ok", 1, "asking",
+                     awaits_image || (can_read && agent->queries.plan_ticket != 0));
+}
+
 /* --- all requests --- */
 
 /* Returns whether the answer neither permits nor changes anything. */
@@ -171,9 +186,10 @@ static json_t *answer(struct agent *agent, struct control_client *client,
         agent_prove_blocks_for_command(agent);
     switch (request->question) {
     case ASK_STATUS:
-        if (is_next_binary(agent,
-                           READY_ABSENT)) /* the operator might have brought it a moment ago */
-            upgrade_poll(agent);
+        if (request->check)
+            return look_at_upgrade_again(agent);
+        if (agent->runtime && (is_next_binary(agent, READY_ABSENT) || is_next_binary(agent, READY_UNFIT)))
+            upgrade_poll(agent); /* the operator might have brought one a moment ago */
         agent_notifications_end_pages(agent);
         if (!request->watch)
             return agent_status(agent);

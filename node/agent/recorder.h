@@ -60,6 +60,9 @@ uint64_t recorder_count_events(const struct agent *agent);
 json_t *recorder_list_events_since(const struct agent *agent, uint64_t count);
 /* Returns a new array of the events that could not be written yet. */
 json_t *recorder_list_unwritten_events(const struct agent *agent);
+/* Returns who has asked for the restart or patch that waits or is in progress, and why, as a new
+ * object; or NULL. */
+json_t *recorder_describe_request(const struct agent *agent);
 /* Returns the SHA-256 of the node's binary or image in lower case, or "" if it is not known. */
 const char *recorder_get_sha256(const struct agent *agent);
 

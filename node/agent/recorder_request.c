@@ -1,5 +1,6 @@
 /* Records who has asked for what, and what was refused (recorder.h). */
 #include "node/agent/recorder_internal.h"
+#include "node/base/json_secret.h"
 
 static const char *const owners[REQUEST_OWNER_COUNT] = {
     [REQUEST_OF_OPERATOR] = "operator",
@@ -57,6 +58,23 @@ static json_t *build_work_json(const struct agent_request *request, const char *
     if (agent_request_has_no_turn(request))
         json_set(facts, "without_turn", json_true());
     return facts;
+}
+
+json_t *recorder_describe_request(const struct agent *agent)
+{
+    static const char *const keys[] = {"kind", "target", "asked_by", "uid", "sudo_user", "reason"};
+    if (!agent->recorder || agent->core.memory.errand != ERRAND_REBOOT)
+        return NULL;
+    const struct piece *works = agent->recorder->works;
+    const json_t *facts = works[WORK_NEXT_RESTART].result ? works[WORK_NEXT_RESTART].result
+                                                          : works[WORK_CURRENT].result;
+    if (!facts)
+        return NULL;
+    json_auto_t *request = json_object();
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (json_object_get(facts, keys[i]))
+            json_object_set(request, keys[i], json_object_get(facts, keys[i]));
+    return json_copy_masked(request);
 }
 
 static void write_request(struct agent *agent, const struct agent_request *request, json_t *facts)

@@ -160,7 +160,7 @@ static const struct {
     enum coord_command command;
     enum agent_goal goal;
 } questions[] = {
-    [ASK_STATUS] = {"status", KEY(WATCH), COMMAND_COUNT, GOAL_DONE},
+    [ASK_STATUS] = {"status", KEY(WATCH) | KEY(CHECK), COMMAND_COUNT, GOAL_DONE},
     [ASK_OK_TO_STOP] = {"ok-to-stop", KEY(EXPECTED), COMMAND_COUNT, GOAL_DONE},
     [ASK_TURNS] = {"turns", 0, COMMAND_COUNT, GOAL_DONE},
     [ASK_EXPLAIN] = {"explain", KEY(EPOCH), COMMAND_COUNT, GOAL_DONE},

@@ -106,7 +106,7 @@ json_t *restart_list_costs(const struct agent *agent)
         json_array_append_new(costs, json_string(WARNING_CHAIN_HALTS));
     if (group.code)
         json_array_append_new(costs, json_sprintf("its group is overruled: %s", group.sentence));
-    if (guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent))
+    if (guard_might_migrate(agent))
         json_array_append_new(
             costs, json_string("the node might be busy, and a migration of its data "
                                "would have to begin again, or might leave them damaged"));

@@ -286,7 +286,7 @@ static void on_chain_facts_fetched(void *owner, const struct fault *trouble)
         chain_ask(agent->chain, CHAIN_SELF, agent->self.account, on_outside_state_fetched, agent);
         return;
     }
-    if (trouble && status_is_node_starting(agent))
+    if (trouble && vitals_is_starting(&agent->vitals))
         agent_report_progress(agent, "%s", problem_describe(status_explain_start(agent)).text);
     else if (advice_exists(&step))
         agent_wait_for_step(agent, fault.text, step);

@@ -430,6 +430,8 @@ json_t *agent_status(const struct agent *agent)
     json_set(object, "prepared", status_list_prepared_versions(agent));
     json_set(object, "evidence", alarm_build_json(agent));
     json_set(object, "incident", json_some(incident_get_code(agent->alarm.incident.answer)));
+    json_t *request = recorder_describe_request(agent);
+    json_set(object, "request", request ? request : json_null());
     json_set(object, "trial", agent_trial_json(agent));
     json_set(object, "proposals", proposals_list_json(agent_facts(agent)));
     json_set(object, "proposed", proposals_summarize(agent_facts(agent)));

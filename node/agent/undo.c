@@ -58,7 +58,7 @@ static json_t *refuse_rollback(const struct agent *agent, enum life_undo answer,
     if (answer == UNDO_NOT_BEFORE_REQUEST)
         return json_refusal(COMMAND_REFUSED, "busy",
                             "%.200s is not installed yet: `stagger cancel` cancels that request",
-                            status_compute(agent).target);
+                            status_find_pending_target(agent));
     if (answer == UNDO_NOT_TWICE)
         return json_refusal(
             COMMAND_REFUSED, "nothing",
@@ -197,7 +197,7 @@ json_t *undo_resolve_request(const struct agent *agent, struct agent_request *re
         .wants_data = request->restore,
         .is_at_upgrade = guard_is_at_upgrade(agent),
         .is_in_turn = !coord_between_turns(agent->core.memory.state),
-        .is_other_queued = *status_compute(agent).target && !guard_is_way_back_queued(agent),
+        .is_other_queued = *status_find_pending_target(agent) && !guard_is_way_back_queued(agent),
         .is_obsolete =
             *way->previous && target_is_obsolete(agent, way->previous, text, sizeof text),
         .content = *way->previous ? guard_fingerprint_folder(agent, way->previous) : 0,

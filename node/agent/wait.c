@@ -177,8 +177,9 @@ static bool does_start_keep_failing(const struct agent *agent, const struct agen
     const struct coord_memory *m = &agent->core.memory;
     bool is_last_version = guard_is_plain_restart(agent) || !life_is_changing(&agent->owner.life) ||
                            m->step == STEP_RESTORE;
+    const bool awaits_turn = waiter->goal == GOAL_DONE && waiter->request.stage == REQUEST_WAITING;
     if (agent->vitals.run.answers || agent_node_or_chain_is_upgrading(agent) ||
-        waiter->request.stage == REQUEST_WAITING || vitals_is_signer_away(&agent->vitals) ||
+        awaits_turn || vitals_is_signer_away(&agent->vitals) ||
         !is_last_version || agent->vitals.run.number <= waiter->run)
         return false;
     if (m->step == STEP_RESTORE && !guard_is_plain_restart(agent))
@@ -188,15 +189,38 @@ static bool does_start_keep_failing(const struct agent *agent, const struct agen
            (vitals_is_crashing(&agent->vitals) || agent_turn_cannot_start(agent));
 }
 
+static json_t *fail_for_starts(const struct agent *agent)
+{
+    return json_refusal(COMMAND_FAILED, "node",
+                        "the node keeps failing to start, and `stagger status` shows the way "
+                        "out; the agent keeps trying: %s",
+                        *agent->node.failure ? last_words_describe_failure(agent).text
+                                             : last_words_describe_exit(agent).text);
+}
+
+/* Returns the answer for an `unpause` whose node will not come back by itself, or NULL. */
+static json_t *find_failed_return(const struct agent *agent, const struct agent_waiter *waiter)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const struct failure_line *logged = &vitals->run.failure.line;
+    if (does_start_keep_failing(agent, waiter))
+        return fail_for_starts(agent);
+    if (guard_awaits_signing_choice(agent))
+        return failed("node", "the node is not started, since its signing state is lower than "
+                              "before; `stagger status` shows the way out");
+    const bool is_own_failure = logged->kind != FAILURE_NONE && vitals_is_left_behind(vitals);
+    if (!is_own_failure || agent_node_or_chain_is_upgrading(agent) || guard_is_on_trial(agent))
+        return NULL;
+    return json_refusal(COMMAND_FAILED, "node",
+                        "the node takes no blocks, and `stagger status` shows the way out: %s",
+                        logged->text);
+}
+
 static json_t *judge_done(const struct agent *agent, const struct agent_waiter *waiter)
 {
     bool rebooted = waiter->commanded; /* by `reboot` or `rollback` */
     if (rebooted && does_start_keep_failing(agent, waiter))
-        return json_refusal(COMMAND_FAILED, "node",
-                            "the node keeps failing to start, and `stagger status` shows the way "
-                            "out; the agent keeps trying: %s",
-                            *agent->node.failure ? last_words_describe_failure(agent).text
-                                                 : last_words_describe_exit(agent).text);
+        return fail_for_starts(agent);
     if (!agent_is_idle(agent) ||
         (rebooted && (agent_node_or_chain_is_upgrading(agent) || is_doubtful(agent))))
         return NULL;
@@ -249,6 +273,10 @@ static json_t *judge_goal(const struct agent *agent, const struct agent_waiter *
                       problem_describe(status_explain_ended_request(agent)).text);
     if (waiter->awaits_restart)
         return restart_judge_outcome(agent);
+    json_t *failure =
+        waiter->commanded && waiter->goal == GOAL_BACK ? find_failed_return(agent, waiter) : NULL;
+    if (failure)
+        return failure;
     if (waiter->goal == GOAL_BACK && agent->follow.blind && has_chain_reported_return(agent))
         return reached("back", "in the set again, as the chain reports; blocks cannot be read");
     if (waiter->goal == GOAL_OUT && agent->follow.blind && agent_is_away(agent))

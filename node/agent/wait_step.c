@@ -7,6 +7,7 @@
 #include "node/base/packages.h"
 #include "node/group/group.h"
 #include "node/guard/guard.h"
+#include "node/guard/witness.h"
 #include "node/status/planned.h"
 
 #define STEP_TEXT_MAX (RUNTIME_TARGET_MAX + 20)
@@ -56,6 +57,8 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
         return "waiting, since packages are being installed";
     if (guard_signs_elsewhere(agent) || group_delays_stop(agent) || agent->node.lapsed_ms > 0)
         return status->sentence;
+    if (guard_awaits_witness(agent))
+        return "waiting for a witness";
     if (is_driven && step != STEP_NONE)
         return describe_driver_step(agent, step, text);
     if (waiter->awaits_restart)

@@ -49,6 +49,7 @@ static const struct preserved_key preserved_keys[] = {
     {"config.toml", "priv-validator.laddr", ABSENT_RETURNS}, /* as Sei has them */
     {"config.toml", "priv-validator.key-file", ABSENT_RETURNS_IF_FILE},
     {"config.toml", "priv-validator.state-file", ABSENT_RETURNS_IF_STATE},
+    {"config.toml", "consensus.double_sign_check_height", ABSENT_RETURNS},
     {"config.toml", "mempool.size", ABSENT_RETURNS},
     {"app.toml", "halt-height", ABSENT_DROPS},
     {"app.toml", "halt-time", ABSENT_DROPS},

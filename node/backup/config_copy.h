@@ -2,8 +2,8 @@
  * which can rewrite them into a form that the previous one refuses.
  *
  * Some lines never return, because the old ones could do harm: `priv_validator_*` (the node would
- * sign by itself, next to its remote signer), `halt-height` and `halt-time`, and the size of the
- * mempool, which an upgrade sets to 0 for a while.
+ * sign by itself, next to its remote signer), `double_sign_check_height`, `halt-height` and
+ * `halt-time`, and the size of the mempool, which an upgrade sets to 0 for a while.
  */
 #ifndef STAGGER_NODE_BACKUP_CONFIG_COPY_H
 #define STAGGER_NODE_BACKUP_CONFIG_COPY_H

@@ -10,7 +10,6 @@
 #include "coord/vitals_read.h"
 #include "node/base/disk.h"
 #include "node/base/file.h"
-#include "node/base/light_save.h"
 #include "node/base/node_options.h"
 #include "node/home/launch_settings.h"
 #include "node/home/mempool.h"
@@ -44,14 +43,15 @@ static struct folder find_nodes_folder(const struct working_source *source)
     return folder;
 }
 
-/* Saves a file that only the agent's user can read, unless it has this text already. */
+/* Saves a file that only the agent's user can read, unless it has this text already. A power cut
+ * leaves it whole, since it can take the place of the node's own. */
 static bool save_text(const char *folder, const char *name, const char *text)
 {
     char *saved = config_read(folder, name);
     const bool is_there = saved && strcmp(saved, text) == 0;
     free(saved);
     return is_there || (folder_make_for_agent(folder, nullptr) &&
-                        light_save_text(folder, name, text, strlen(text), nullptr));
+                        file_save(folder, name, text, strlen(text), nullptr));
 }
 
 /* Removes the files of a folder, except those that `stays` names. It can be NULL. */
@@ -182,11 +182,25 @@ void working_copy_read_source(const struct working_source *source, struct vitals
 
 /* --- the copy --- */
 
-/* A power cut can leave a saved file empty, and then the copy is of no use. */
+/* Takes the files without any setting out of `basis`. Up to 0.9.0 a power cut could leave a copy
+ * empty, and without config.toml nothing is known. */
+static void leave_out_empty_files(struct vitals_basis *basis)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < basis->file_count; i++) {
+        if (basis->files[i].content != fingerprint_text(""))
+            basis->files[count++] = basis->files[i];
+        else if (strcmp(basis->files[i].name, "config.toml") == 0)
+            basis->has_files = false;
+    }
+    basis->file_count = basis->has_files ? count : 0;
+}
+
 void working_copy_read_kept(const char *dir, struct vitals_basis *basis)
 {
     char *arguments = config_read(find_own_folder(dir, "").path, ARGUMENTS);
     read_files(find_own_folder(dir, "/config").path, 0, basis);
+    leave_out_empty_files(basis);
     basis->arguments = fingerprint_arguments(arguments && *arguments ? arguments : nullptr);
     free(arguments);
 }
@@ -315,6 +329,7 @@ static bool list_staying_flags(const char *one, const char *other, struct config
     } flags[] = {{"--priv_validator_laddr", true},
                  {"--priv_validator_key_file", true},
                  {"--priv_validator_state_file", true},
+                 {"--consensus.double_sign_check_height", false},
                  {"--halt-height", false},
                  {"--halt-time", false}};
     bool has_any = false;

@@ -44,13 +44,16 @@ static struct shell_line make_diff_command(const struct working_source *source,
     return line;
 }
 
-/* Begins a command that installs files like this one. A folder of the agent's user can have a link
- * to a file of root's, so root then works as that user. */
-static struct shell_line begin_install_command(const struct working_change *like,
-                                               bool is_agents_folder)
+/* Returns the command that installs the `chosen` files, which are all like this one. A folder of the
+ * agent's user can have a link to a file of root's, so root then works as that user. The `install`
+ * of Ubuntu 26.04 takes no number as an owner, so `chown` sets that. */
+static struct shell_line make_install_command(const struct working_source *source,
+                                              const struct working_difference *difference,
+                                              const struct working_change *like, uint32_t chosen)
 {
     struct shell_line line = {};
-    if (is_agents_folder) {
+    char word[PATH_MAX];
+    if (difference->is_agents_folder) {
         shell_add_word(&line, "setpriv");
         add_number(&line, "--reuid=", geteuid(), false);
         add_number(&line, "--regid=", getegid(), false);
@@ -59,10 +62,20 @@ static struct shell_line begin_install_command(const struct working_change *like
     shell_add_word(&line, "install");
     shell_add_word(&line, "--backup=numbered");
     add_number(&line, "-m", like->mode, true);
-    if (!is_agents_folder) {
-        add_number(&line, "-o", like->uid, false);
-        add_number(&line, "-g", like->gid, false);
-    }
+    for (uint32_t i = 0; i < difference->file_count; i++)
+        if (chosen >> i & 1)
+            add_own_path(&line, source, "put-back/", difference->files[i].name);
+    shell_add_word(&line, text_fit(word, sizeof word, "%s/config", source->home));
+    if (difference->is_agents_folder || (like->uid == 0 && like->gid == 0))
+        return line;
+    shell_add_and(&line);
+    shell_add_word(&line, "chown");
+    shell_add_word(&line, "-h");
+    shell_add_word(&line, text_fit(word, sizeof word, "%u:%u", like->uid, like->gid));
+    for (uint32_t i = 0; i < difference->file_count; i++)
+        if (chosen >> i & 1)
+            shell_add_word(&line, text_fit(word, sizeof word, "%s/config/%s", source->home,
+                                           difference->files[i].name));
     return line;
 }
 
@@ -76,28 +89,25 @@ static void advise_putting_back(const struct working_source *source,
                                 const struct working_difference *difference, bool is_conditional,
                                 struct problem *problem)
 {
-    bool is_done[VITALS_FILES_MAX] = {};
-    char folder[PATH_MAX];
-    text_fit(folder, sizeof folder, "%s/config", source->home);
+    uint32_t done = 0;
     for (uint32_t first = 0; first < difference->file_count; first++) {
         const struct working_change *like = &difference->files[first];
-        if (!like->is_merged || is_done[first])
+        if (!like->is_merged || (done >> first & 1))
             continue;
-        struct shell_line line = begin_install_command(like, difference->is_agents_folder);
+        uint32_t chosen = 0;
         char names[NAMES_MAX] = "";
         for (uint32_t i = first; i < difference->file_count; i++) {
             const struct working_change *file = &difference->files[i];
-            struct shell_line longer = line;
-            add_own_path(&longer, source, "put-back/", file->name);
-            const bool fits = !longer.is_spoiled && longer.size + strlen(folder) < SHELL_BYTES;
-            if (is_done[i] || !file->is_merged || !have_same_rights(like, file) ||
-                (!fits && i > first))
+            if ((done >> i & 1) || !file->is_merged || !have_same_rights(like, file))
                 continue;
-            line = longer;
-            is_done[i] = true;
+            if (chosen &&
+                make_install_command(source, difference, like, chosen | 1u << i).is_spoiled)
+                continue;
+            chosen |= 1u << i;
             append_name(names, file->name);
         }
-        shell_add_word(&line, folder);
+        done |= chosen;
+        const struct shell_line line = make_install_command(source, difference, like, chosen);
         problem_advise(problem, advice_withhold_if(
                                     is_conditional,
                                     advice_offer(line,

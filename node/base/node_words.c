@@ -144,13 +144,12 @@ static enum words_rank rank_line(const struct node_line *line)
 }
 
 /* Returns whether a line of this rank and cause explains an exit better than the present words. A
- * crash outranks what the node has outlived, except a lack on its host, of which it can be the
- * result. What follows a last word without a logger can be the rest of a stranger's text. */
+ * crash outranks what the node has outlived. What follows a last word without a logger can be the
+ * rest of a stranger's text. */
 static bool explains_better(const struct node_words *words, enum words_rank rank,
                             enum error_cause cause, enum line_level level)
 {
-    bool is_outlived =
-        rank == WORDS_CRASH && words->rank < WORDS_CRASH && words->cause != ERROR_HOST_LACKS;
+    const bool is_outlived = rank == WORDS_CRASH && words->rank < WORDS_CRASH;
     bool is_sequel = level == LINE_UNLOGGED && words->rank == WORDS_CRASH && rank < WORDS_CRASH;
     if (words->cause == ERROR_NO_HANDLER && level == LINE_UNLOGGED && rank < WORDS_CRASH)
         return false;

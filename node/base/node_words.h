@@ -5,10 +5,9 @@
  *       noded start [flags]                            everything that the command knows
  *     Error: exit status 1                             a supervisor's
  *
- * A crash outranks all earlier lines, except a lack on the host that was logged after the last
- * committed block. Apart from that, a line that proves a cause is never replaced by one that does
- * not. Then a command's error counts more than a logged one, and among equals the latest. The cause
- * is found in the whole line, and only the quotation is shortened. */
+ * A crash outranks all earlier lines. Apart from that, a line that proves a cause is never replaced
+ * by one that does not. Then a command's error counts more than a logged one, and among equals the
+ * latest. The cause is found in the whole line, and only the quotation is shortened. */
 #ifndef STAGGER_NODE_BASE_NODE_WORDS_H
 #define STAGGER_NODE_BASE_NODE_WORDS_H
 

@@ -49,6 +49,7 @@ static const char *const *const wordings[PHRASE_COUNT] = {
                "failed to load store", "version does not exist", "value missing for hash",
                "can't get node", "failed to get commit info", "no commit info found",
                "pebble: ", "corruption: ", "DataCorruptionError", "database is corrupt"),
+    [PHRASE_OWN_SIGNATURE] = ANY_OF("found signature from the same key"),
     [PHRASE_WRONG_STORES] = ANY_OF("got 0; new stores should be added", "initial version set to"),
 
     [PHRASE_CONSENSUS_FAILURE] = ANY_OF("CONSENSUS FAILURE"),

@@ -38,6 +38,7 @@ enum phrase {
     PHRASE_UNKNOWN_FLAG,    /* its name follows */
     PHRASE_BAD_FLAG,        /* it is known, and written wrongly */
     PHRASE_DATABASE_BROKEN, /* only a hint, by which a rehearsal recognises a bad copy */
+    PHRASE_OWN_SIGNATURE,   /* double_sign_check_height has found one */
     PHRASE_WRONG_STORES,    /* the binary expects other stores than the data have */
 
     /* consensus */

@@ -17,7 +17,8 @@
 #include "proto/base/shown.h"
 #include "proto/base/stranger.h"
 
-#define CALM_MS 10000   /* between two checks while all is well */
+#define CALM_MS 10000 /* between two checks while all is well */
+#define FRESH_MS 200
 #define WAITING_MS 2000 /* while something is missing */
 #define PULL_MS 60000   /* after a pull that has failed */
 #define URGENT_PULL_MS 10000
@@ -261,6 +262,15 @@ void image_watch_poll_image(struct image_watch *watch, const char *name, const c
     if (*name && !watch->is_checking &&
         (watch->checked_ms == 0 || zclock_mono() - watch->checked_ms >= pause_ms))
         start_check(watch, watch->tag);
+}
+
+bool image_watch_look_again(struct image_watch *watch)
+{
+    const bool lacks_image =
+        watch->image.state == READY_ABSENT || watch->image.state == READY_UNFIT;
+    if (lacks_image && !watch->is_checking && zclock_mono() - watch->checked_ms >= FRESH_MS)
+        start_check(watch, watch->tag);
+    return lacks_image && watch->is_checking;
 }
 
 void image_watch_disregard_tag(struct image_watch *watch, const char *id)

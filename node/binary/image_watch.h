@@ -44,6 +44,9 @@ void image_watch_poll(struct image_watch *watch, const char *name, const char *i
 void image_watch_poll_image(struct image_watch *watch, const char *name, const char *planned,
                             bool is_urgent);
 
+/* Looks for a missing image now, unless it has just done so. Returns whether that is in progress. */
+bool image_watch_look_again(struct image_watch *watch);
+
 /* Lets the tag count as missing while it is on the image with this id, or on none with "". */
 void image_watch_disregard_tag(struct image_watch *watch, const char *id);
 

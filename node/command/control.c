@@ -22,6 +22,9 @@
 #define READING_MS 60000
 #define READING_STEP_MS 15000 /* an agent that reports no progress for so long is not waited for */
 #define READING_AGAIN_MS 200
+#define RESTART_MS 15000
+#define REFRESH_MS 3000
+#define REFRESH_AGAIN_MS 50
 
 const enum setting control_settings[] = {SETTING_AGENT_DIR, SETTING_AGENT_CONTROL, SETTING_COUNT};
 
@@ -111,13 +114,22 @@ static bool is_ours(const struct control_talk *talk, const char *path, const jso
     return false;
 }
 
-/* Asks for the status. If no agent can be reached, the fault says what to type for `command`. */
+/* Asks for the status. An agent that systemd is restarting, as after an update of its package, is
+ * waited for. If no agent can be reached, the fault says what to type for `command`. */
 static enum control_heard ask_status(struct control_wait *wait, const char *command,
                                      json_t **status, struct fault *fault)
 {
-    enum control_heard heard =
-        control_wait_ask(wait, json_pack("{s:s}", "command", "status"), status, fault);
-    int why = errno;
+    const int64_t until_ms = zclock_mono() + RESTART_MS;
+    enum control_heard heard;
+    int why;
+    for (;; zclock_sleep(READING_AGAIN_MS)) {
+        heard = control_wait_ask(wait, json_pack("{s:s}", "command", "status"), status, fault);
+        why = errno;
+        const bool is_gone = heard == CONTROL_ENDED ||
+                             (heard == CONTROL_UNREAD && (why == ENOENT || why == ECONNREFUSED));
+        if (!is_gone || zclock_mono() >= until_ms || !no_agent_is_service_changing(wait->settings))
+            break;
+    }
     if (heard != CONTROL_UNREAD)
         return heard;
     no_agent_explain_error(wait->settings, command, why, fault);
@@ -155,6 +167,21 @@ enum control_heard control_check_status(const struct settings *settings, const c
 {
     const struct control_wait wait = {.settings = settings, .limit_ms = CONTROL_ANSWER_MS};
     return ask_status_once(wait, command, status, fault);
+}
+
+void control_refresh_upgrade(const struct settings *settings)
+{
+    char path[CONTROL_PATH_MAX];
+    struct fault unused;
+    const int64_t until_ms = zclock_mono() + REFRESH_MS;
+    for (; control_path(settings, path, &unused); zclock_sleep(REFRESH_AGAIN_MS)) {
+        json_auto_t *answer = NULL;
+        int OPENED agent = control_ask_agent(
+            settings, path, json_pack("{s:s, s:b}", "command", "status", "check", 1), &unused);
+        if (agent < 0 || control_read(agent, REFRESH_MS, &answer, &unused) != CONTROL_HEARD ||
+            !in_bool(answer, "asking") || zclock_mono() >= until_ms)
+            return;
+    }
 }
 
 /* Returns whether the agent takes no commands only because it is still reading blocks. */

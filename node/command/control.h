@@ -54,6 +54,10 @@ enum control_heard control_status(const struct settings *settings, const char *c
 enum control_heard control_check_status(const struct settings *settings, const char *command,
                                         json_t **status, struct fault *fault);
 
+/* Has the agent read the plan and look for its version again, and waits a moment for that. Whatever
+ * fails is left to the question that follows. */
+void control_refresh_upgrade(const struct settings *settings);
+
 /* `stagger turns --agent` */
 int control_turns(struct command_call *call, bool json);
 

@@ -71,6 +71,8 @@ static void take_event(void *owner, json_t *event)
 {
     struct report *report = owner;
     int64_t time_ms = events_read_time_ms(event, "time");
+    if (history_is_repetition(report->rows, event))
+        return;
     history_add_to_totals(&report->totals, event);
     history_add_to_rows(report->rows, event);
     /* For people, the totals say what those counts do. */
@@ -123,6 +125,7 @@ static int list_history(struct command_call *call)
                             "%s: %s; run this with sudo, or pass the agent's --config", dir,
                             fault.text);
     json_auto_t *open = json_load(dir, EVENTS_OPEN_FILE);
+    history_drop_ended(all_rows, open);
     history_add_open_rows(all_rows, open);
     history_add_open_totals(&report.totals, open, open && does_agent_listen(call->settings));
     json_auto_t *rows = history_select_rows(all_rows, wishes->since_ms);

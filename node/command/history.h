@@ -12,6 +12,12 @@
 
 /* --- history_rows.c: a row is an object as JSON.md describes it --- */
 
+/* On a full disk, an event can still fit into its file while the file of what is open stays as it
+ * was. The first returns whether a later agent has therefore written this event again. The second
+ * takes the work and the incident out of `open` if the rows have their end. */
+bool history_is_repetition(const json_t *rows, const json_t *event);
+void history_drop_ended(const json_t *rows, json_t *open);
+
 void history_add_to_rows(json_t *rows, const json_t *event);
 /* Adds the incident and the work that have not ended, and missed blocks that are in no event. */
 void history_add_open_rows(json_t *rows, const json_t *open);

@@ -9,6 +9,8 @@
 #include "node/events/events.h"
 #include "node/command/commands.h"
 
+constexpr size_t REPEATED_ROWS_MAX = 16; /* so far back a repetition is looked for */
+
 /* --- the rows --- */
 
 /* Returns the latest row of the incident or the work with this id, or NULL. */
@@ -80,6 +82,50 @@ static void add_misses(json_t *rows, int64_t incident, int64_t work, int64_t cou
         incident != 0 ? find_row(rows, "incident", incident) : find_row(rows, "work", work);
     if (row)
         json_set(row, "missed", json_integer(events_read_count(row, "missed") + count));
+}
+
+/* Returns whether one of the latest rows has this id and this value. */
+static bool has_recent_row(const json_t *rows, const char *type, int64_t id, const char *key,
+                           const json_t *value)
+{
+    const size_t count = json_array_size(rows);
+    for (size_t i = count; id != 0 && i-- > 0 && count - i <= REPEATED_ROWS_MAX;) {
+        const json_t *row = json_array_get(rows, i), *own = json_object_get(row, key);
+        if (in_number(row, type) == id && (value ? json_equal(own, value) : json_is_string(own)))
+            return true;
+    }
+    return false;
+}
+
+/* A patch that is undone after its turn has a second result, with a beginning of its own. */
+static bool has_work_ended(const json_t *rows, const json_t *result)
+{
+    const json_t *began = json_object_get(result, "began");
+    return began && has_recent_row(rows, "work", in_number(result, "work"), "began", began);
+}
+
+static bool has_incident_ended(const json_t *rows, const json_t *event)
+{
+    return has_recent_row(rows, "incident", in_number(event, "incident"), "ended", nullptr);
+}
+
+bool history_is_repetition(const json_t *rows, const json_t *event)
+{
+    if (events_has_text(event, "type", "result"))
+        return has_work_ended(rows, event);
+    if (!events_has_text(event, "type", "incident"))
+        return false;
+    return events_has_text(event, "change", "begins")
+               ? has_recent_row(rows, "incident", in_number(event, "incident"), "began", nullptr)
+               : has_incident_ended(rows, event);
+}
+
+void history_drop_ended(const json_t *rows, json_t *open)
+{
+    if (has_work_ended(rows, json_object_get(json_object_get(open, "work"), "result")))
+        json_object_del(open, "work");
+    if (has_incident_ended(rows, json_object_get(json_object_get(open, "incident"), "end")))
+        json_object_del(open, "incident");
 }
 
 void history_add_to_rows(json_t *rows, const json_t *event)

@@ -116,6 +116,19 @@ static bool equals_either(const char *word, const char *one, const char *other)
     return strcmp(word, one) == 0 || strcmp(word, other) == 0;
 }
 
+bool no_agent_is_service_changing(const struct settings *settings)
+{
+    bool is_unnamed;
+    char installed[SETTINGS_PATH_MAX];
+    struct service service = {.name = ""};
+    if (!targets_service(settings, settings_file(settings, &is_unnamed), installed, ENOENT,
+                         service.name) ||
+        !query_service(&service))
+        return false;
+    return equals_either(service.active, "activating", "deactivating") &&
+           strcmp(service.sub, "auto-restart") != 0;
+}
+
 /* Writes advice to `fault` if the service is stopped, keeps exiting, or uses a configuration other
  * than `file`. Returns false if systemd shows nothing wrong. */
 static bool explain_service_state(const struct service *service, const char *command,

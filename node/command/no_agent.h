@@ -19,6 +19,10 @@
 void no_agent_explain_error(const struct settings *settings, const char *command, int why,
                             struct fault *fault);
 
+/* Returns whether systemd is starting or stopping the agent's service right now. The pause between
+ * two failed starts does not count. */
+bool no_agent_is_service_changing(const struct settings *settings);
+
 /* Returns whether the service of the agent with these settings is barred, as the advice of release
  * 0.5.0 has left some. The fault then names the file, and the command that removes it. */
 bool no_agent_explain_bar(const struct settings *settings, struct fault *fault);

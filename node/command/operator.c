@@ -132,7 +132,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, until_boot), .only = PAUSE},
     {"wait", NULL, "wait until it is done, and show each step; exit status 4 if it fails",
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
-    {"force", NULL, "pause now, without a permit; still refused if it would stop the chain",
+    {"force", NULL, "pause now, without a permit; refused while the chain needs this validator because others are down, but a validator that it always needs halts it",
      offsetof(struct wishes, force), .only = PAUSE},
     {"force", NULL,
      "give your word that no spare signs: start the node although no witness shows that, even if "
@@ -190,6 +190,20 @@ static bool note_obstacle(struct teller *teller, const char *sentence)
            json_object_set_new(teller->told, key, json_true()) == 0;
 }
 
+/* Returns whether a problem only says that the node is not back yet. After an overdue maintenance,
+ * the alarm goes through these until the validator signs. */
+static bool is_part_of_return(const json_t *problem)
+{
+    static const char *const codes[] = {
+        "node-starting",     "node-in-repair",     "node-silent",      "sync-unproven",
+        "signature-awaited", "turn-overdue",       "follower-overdue", "not-signing",
+        "signing-unproven",  "maintenance-overdue"};
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (events_has_text(problem, "code", codes[i]))
+            return true;
+    return false;
+}
+
 /* Prints the failures, the return of the data after one, and the new problems among the events of
  * a request that is waited for. The other steps have their line from tell_step(), and a failed turn
  * is told by the answer. */
@@ -201,7 +215,8 @@ static void tell_events(void *owner, const json_t *object)
         const json_t *event = json_array_get(events, i);
         bool is_problem = events_has_text(event, "type", "problem") &&
                           !events_has_text(event, "change", "ends") &&
-                          !events_has_text(event, "kind", "failed");
+                          !events_has_text(event, "kind", "failed") &&
+                          !(strcmp(teller->command, "unpause") == 0 && is_part_of_return(event));
         const char *remedy = in_text(event, "remedy");
         if (in_bool(event, "failed")) {
             print_line(stdout, "%s: %s", events_describe(event).text, events_get_quote(event));

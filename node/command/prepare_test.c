@@ -84,7 +84,7 @@ static void record_failure(const struct attempt *attempt, int status, const char
 
 /* What a binary prints about itself. */
 struct program_label {
-    char name[VALUE_MAX]; /* "": it prints none */
+    char name[VALUE_MAX], server_name[VALUE_MAX]; /* "": it prints none */
     bool has_version;
     bool is_late; /* so nothing is known of it */
 };
@@ -130,12 +130,23 @@ static struct program_label read_label(const char *path, const char *folder)
     char *brief = read_version_output(path, nullptr, folder, &label.is_late);
     char *whole = read_version_output(path, "--long", folder, &label.is_late);
     find_value(whole, "name:", label.name);
+    find_value(whole, "server_name:", label.server_name);
     find_value(whole, "version:", version);
     const char *printed = brief ? text_trim(brief) : "";
     label.has_version = *version || (*printed && strcmp(printed, "version") != 0); /* as echo */
     free(brief);
     free(whole);
     return label;
+}
+
+/* Returns whether two binaries have different names. A chain's builds can differ in `name`, so the
+ * same `server_name` is enough, unless it is the SDK's placeholder. */
+static bool do_names_differ(const struct program_label *one, const struct program_label *other)
+{
+    const bool has_server_name = *one->server_name && strcmp(one->server_name, "<appd>") != 0;
+    if (has_server_name && strcasecmp(one->server_name, other->server_name) == 0)
+        return false;
+    return *one->name && *other->name && strcasecmp(one->name, other->name) != 0;
 }
 
 /* Fails the try if the binary shows that it is a different program from the model. */
@@ -146,7 +157,7 @@ static void compare_with_model(const struct attempt *attempt, const char *folder
     const struct program_label own = read_label(attempt->path, folder);
     if (model.is_late || own.is_late)
         return;
-    if (*model.name && *own.name && strcasecmp(model.name, own.name) != 0)
+    if (do_names_differ(&model, &own))
         (void)fault_set(&result->said, "its name is %s, and that of the node's binary is %s",
                         own.name, model.name);
     else if (model.has_version && !own.has_version)

@@ -86,9 +86,7 @@ static void print_unpause(const struct receipt *receipt, const json_t *answer)
     bool is_maintenance = has_value(before, "errand", "maintenance");
     bool is_leaving = is_pausing(before) || has_value(before, "state", "LEFT");
     (void)answer;
-    if (is_maintenance && is_offline(before))
-        print_line(stdout, "the maintenance has ended; `stagger status` shows how the return goes");
-    else if (is_maintenance)
+    if (is_maintenance && !is_offline(before))
         print_line(stdout, "the request for a maintenance is cancelled");
     else if (is_leaving && has_value(before, "errand", "reboot"))
         print_restart(get_pending_target(before), "is cancelled");

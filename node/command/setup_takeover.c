@@ -13,6 +13,7 @@
 #include "node/command/takeover.h"
 #include "node/driver/bus_unit.h"
 #include "node/driver/remedy.h"
+#include "node/events/events.h"
 #include "node/home/halt_settings.h"
 #include "node/home/places.h"
 #include "node/runtime/start_gate.h"
@@ -90,8 +91,12 @@ static void note_past(struct handing *handing, enum takeover_goal goal)
                                               : facts->units[0].is_active && !facts->runs_by_agent;
     if (takeover->has_past || is_there || !*takeover->node.home)
         return;
+    struct reply_status status;
     takeover->has_past = true;
     takeover->past = takeover_read_past(takeover);
+    takeover->began_ms = zclock_mono();
+    if (takeover->past.has_answered && takeover_ask_node(takeover, &status))
+        takeover->first_height = status.latest_height;
     for (uint32_t i = 0; goal == TAKEOVER_TO_AGENT && i < facts->unit_count; i++)
         if (facts->units[i].is_active && !facts->units[i].is_transient &&
             (!*handing->old_unit || strcmp(in_list(takeover->units, i), takeover->node.unit) == 0))
@@ -303,9 +308,38 @@ static void warn_if_node_is_down(struct takeover *takeover, struct fault *fault)
                         why.text);
 }
 
+/* Adds the move of a running node to the agent's history, if that has begun. No agent has counted
+ * its blocks, so they are all "not seen". */
+static void record_handing(const struct takeover *takeover, enum takeover_goal goal, bool is_done)
+{
+    const char *dir = settings_text(takeover->settings, SETTING_AGENT_DIR);
+    char path[HOST_PATH_MAX];
+    struct fault unused;
+    if (takeover->is_dry || takeover->began_ms == 0 || !takeover->past.has_run ||
+        access(text_fit(path, sizeof path, "%s/" EVENTS_FILE, dir), F_OK) != 0)
+        return;
+    const int64_t lasted_ms = zclock_mono() - takeover->began_ms;
+    const int64_t down_ms =
+        takeover->answered_ms != 0 ? takeover->answered_ms - takeover->began_ms : lasted_ms;
+    const bool has_heights =
+        takeover->first_height > 0 && takeover->last_height > takeover->first_height;
+    json_auto_t *result = events_create("result", zclock_time(), 0);
+    json_object_update_new(
+        result,
+        json_pack("{s:I, s:s, s:s, s:s, s:o, s:I, s:I, s:i, s:i, s:I}", "work",
+                  (json_int_t)(zclock_time() - lasted_ms), "kind",
+                  goal == TAKEOVER_TO_AGENT ? "take-over" : "give-back", "asked_by", "operator",
+                  "outcome", is_done ? "done" : "failed", "began",
+                  events_build_time_json(zclock_time() - lasted_ms), "lasted_ms",
+                  (json_int_t)lasted_ms, "down_ms", (json_int_t)down_ms, "missed", 0, "out_ms", 0,
+                  "unseen_blocks",
+                  (json_int_t)(has_heights ? takeover->last_height - takeover->first_height : 0)));
+    (void)!events_append(dir, result, &unused);
+}
+
 /* Runs the steps, waits for the node, and undoes a failure. */
-static enum command_status hand_node_over(struct handing *handing, enum takeover_goal goal,
-                                          struct fault *fault)
+static enum command_status move_node(struct handing *handing, enum takeover_goal goal,
+                                     struct fault *fault)
 {
     struct takeover *takeover = &handing->takeover;
     enum takeover_outcome outcome = TAKEOVER_WORKS;
@@ -331,6 +365,14 @@ static enum command_status hand_node_over(struct handing *handing, enum takeover
     if (!has_finished)
         return status;
     return outcome == TAKEOVER_HELD_DOWN ? COMMAND_REFUSED : COMMAND_FAILED;
+}
+
+static enum command_status hand_node_over(struct handing *handing, enum takeover_goal goal,
+                                          struct fault *fault)
+{
+    const enum command_status status = move_node(handing, goal, fault);
+    record_handing(&handing->takeover, goal, status == COMMAND_DONE);
+    return status;
 }
 
 /* --- beginning and end --- */

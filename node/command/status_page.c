@@ -9,6 +9,7 @@
 #include "node/command/control.h"
 #include "node/command/rollcall_print.h"
 #include "node/command/status_problems.h"
+#include "node/events/events.h"
 #include "node/feed/turns.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/checklist.h"
@@ -149,10 +150,16 @@ static void print_validator_state(FILE *out, const json_t *status_json)
                           in_text(status_json, "address"), in_text(status_json, "chain_id"));
     const json_t *verdict = json_object_get(status_json, "verdict");
     const char *state = in_text(status_json, "state_sentence");
-    if (!is_turn_requested(status_json) || strcmp(in_text(verdict, "work"), "rollback") == 0)
+    const json_t *request = json_object_get(status_json, "request");
+    if (!is_turn_requested(status_json) || strcmp(in_text(verdict, "work"), "rollback") == 0 ||
+        json_is_object(request))
         purpose = "";
     if (*purpose || strcmp(state, in_text(verdict, "sentence")) != 0)
         status_print_line(out, "state", "%s%s", state, purpose);
+    if (json_is_object(request))
+        status_print_line(out, "request", "%s, by %s%s%s", events_describe_work(request).text,
+                          events_describe_caller(request).text,
+                          *in_text(request, "reason") ? ": " : "", in_text(request, "reason"));
     bool is_overdue = status_has_problem(status_json, PROBLEM_MAINTENANCE_OVERDUE);
     if (!is_overdue) /* that problem has the reason and the times */
         status_print_line(out, "reason", "%s", in_text(status_json, "operator_reason"));
@@ -386,7 +393,10 @@ static void print_chain(FILE *out, const json_t *status_json)
     bool still = in_bool(status_json, "still"); /* no blocks, so later outages do not show */
     if (!json_is_integer(json_object_get(status_json, "head")))
         return;
-    if (!still && in_number(status_json, "idle_block_ms") > 0)
+    if (still &&
+        in_number(json_object_get(status_json, "node"), "head") > in_number(status_json, "head"))
+        snprintf(pace, sizeof pace, "the latest that the agent has read");
+    else if (!still && in_number(status_json, "idle_block_ms") > 0)
         snprintf(pace, sizeof pace, "a block every %.0fm while idle",
                  (double)in_number(status_json, "idle_block_ms") / 60000);
     else if (!still)

@@ -46,6 +46,9 @@ struct takeover {
     bool has_changed_files;   /* since systemd last read them */
     bool has_restarted_agent; /* so it has the present settings, whatever the clock says */
     int64_t started_s;        /* Unix time of the latest start of a service, or of this command */
+    int64_t began_ms;         /* zclock_mono() before this command's first step; 0: none yet */
+    int64_t answered_ms;      /* and when the node has first answered after the steps */
+    int64_t first_height, last_height; /* of the node before the steps, and after them */
     struct takeover_past past;
     int past_file; /* keeps `past` across a kill, and is the lock of both commands; -1: none */
     bool has_past; /* a step has stopped or started the node, in this command or a killed one */

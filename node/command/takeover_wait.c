@@ -124,7 +124,9 @@ static void look_at_node(struct watch *watch)
         measure_ms(&watch->still_ms, answers && status.latest_height == watch->height);
     if (!answers || status.latest_height == watch->height)
         return;
-    watch->height = status.latest_height;
+    watch->height = takeover->last_height = status.latest_height;
+    if (takeover->answered_ms == 0)
+        takeover->answered_ms = zclock_mono();
     if (watch->first_height < 0)
         watch->first_height = watch->height;
     progress->has_taken_block = watch->height > watch->first_height;

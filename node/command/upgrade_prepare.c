@@ -405,6 +405,8 @@ static int compare_with_pending_upgrade(struct command_call *call)
     bool is_compared = !args->name || args->file || args->image;
     if (!is_compared && args->height == 0)
         return COMMAND_DONE;
+    if (call->command != &patch_placing)
+        control_refresh_upgrade(call->settings);
     enum control_heard heard = control_status(call->settings, call->command->name, &status, &fault);
     args->is_agent_heard = heard == CONTROL_HEARD;
     args->is_in_halt = shows_halt(status);

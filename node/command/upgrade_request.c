@@ -345,12 +345,14 @@ static int run_upgrade_request(struct command_call *call)
                                       .more = on_status_received,
                                       .answer = status ? on_status_received : on_answer_received};
     json_t *request;
-    if (status)
+    if (status) {
+        control_refresh_upgrade(call->settings);
         request = json_pack("{s:s, s:o*}", "command", "status", "watch",
                             args->watch ? json_true() : NULL);
-    else
+    } else {
         request = json_pack("{s:s, s:s}", "command", "upgrade", "do",
                             args->accepts_loss ? "accept-loss" : word);
+    }
     enum command_status ended = talk_until_answered(talk, request);
     if (status && ended == COMMAND_NO_NETWORK)
         stderr_say(name, "note: to ask a node instead of an agent, pass --node URL");

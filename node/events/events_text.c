@@ -85,6 +85,8 @@ struct events_text events_describe_work(const json_t *event)
                                            {"maintenance", "a maintenance"},
                                            {"upgrade", "upgrade"},
                                            {"snapshot", "a snapshot"},
+                                           {"take-over", "the take-over"},
+                                           {"give-back", "the return to the node's unit"},
                                            {0}};
     struct events_text out = {""};
     append(&out, "%s", find_words(kinds, in_text(event, "kind")));

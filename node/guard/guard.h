@@ -41,6 +41,8 @@ void guard_poll_migration(struct agent *agent);
 bool guard_is_node_loading(const struct agent *agent);
 /* Returns whether it does so with a new version. */
 bool guard_is_node_migrating(const struct agent *agent);
+/* Returns whether it migrates, or might do so unseen. */
+bool guard_might_migrate(const struct agent *agent);
 /* Returns whether it migrates, and no backup could bring the data back. */
 bool guard_migrates_without_backup(const struct agent *agent);
 /* Returns whether a new version has not opened its RPC, and its work cannot be watched. */

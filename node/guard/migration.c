@@ -69,12 +69,16 @@ bool guard_is_node_migrating(const struct agent *agent)
     return guard_is_node_loading(agent) && is_version_new(agent);
 }
 
-/* A new version that cannot be watched counts as migrating. An attempt after KIRA's halt keeps the
- * data of that halt. */
+bool guard_might_migrate(const struct agent *agent)
+{
+    return guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
+}
+
+/* An attempt after KIRA's halt keeps the data of that halt. */
 bool guard_migrates_without_backup(const struct agent *agent)
 {
-    const bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
-    return might_migrate && !runtime_has_backup(agent->runtime) && !agent->instance.suspended;
+    return guard_might_migrate(agent) && !runtime_has_backup(agent->runtime) &&
+           !agent->instance.suspended;
 }
 
 bool guard_might_migrate_unseen(const struct agent *agent)

@@ -131,7 +131,8 @@ static enum stopped_verdict judge_signs(const struct stopped_signs *signs, int64
         return STOPPED_SEEN;
     if (signs->verdict == STOPPED_EXITING && now_ms - signs->since_ms < EXIT_MS)
         return STOPPED_EXITING;
-    return runs ? STOPPED_RUNS : STOPPED_HAS_PROCESS;
+    /* A process that has shown itself to be a running node stays one when its answers are late. */
+    return runs || signs->verdict == STOPPED_RUNS ? STOPPED_RUNS : STOPPED_HAS_PROCESS;
 }
 
 static void look_at_node(struct agent *agent, int64_t now_ms)

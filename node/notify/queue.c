@@ -399,9 +399,11 @@ static bool report_begin_if_due(struct message_queue *queue, const struct concer
 {
     struct audience audience = select_audience(queue, concern);
     struct reported_concern *reported = reported_open_if_due(&queue->file.told, concern, &audience);
-    if (reported)
-        enqueue_beginning(queue, &concern->problem, reported, audience.due);
-    return reported != NULL;
+    if (!reported)
+        return false;
+    const struct problem problem = problem_omit_last_resorts(concern->problem);
+    enqueue_beginning(queue, &problem, reported, audience.due);
+    return true;
 }
 
 /* Returns the receivers that have got the alert about a problem, and still exist. They get its end

@@ -308,6 +308,15 @@ const struct reported_concern *reported_find_page(const struct reported_list *li
     return NULL;
 }
 
+bool reported_has_outage_page(const struct reported_list *list)
+{
+    for (const struct reported_concern *one = list->entries; one < list->entries + list->count;
+         one++)
+        if (is_page(one) && one->is_outage && !one->is_over)
+            return true;
+    return false;
+}
+
 uint32_t reported_list_paged_receivers(const struct reported_list *list)
 {
     uint32_t paged = 0;

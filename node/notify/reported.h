@@ -71,6 +71,9 @@ bool reported_close_ended(struct reported_list *list, const struct concerns *all
 /* Returns a bit for each receiver at which a page says that the validator is out of work. */
 uint32_t reported_list_paged_receivers(const struct reported_list *list);
 
+/* Returns whether a page about an outage is open, and no evidence has ended that outage. */
+bool reported_has_outage_page(const struct reported_list *list);
+
 /* Returns the first alert that has been critical, or NULL. */
 const struct reported_concern *reported_find_page(const struct reported_list *list);
 

@@ -13,6 +13,7 @@ struct advice {
     struct shell_line command;
     /* Only the operator can tell whether the command is right, so it is not the one to type. */
     bool is_conditional;
+    bool is_last_resort; /* a first page leaves it out */
 };
 
 struct advice_text {

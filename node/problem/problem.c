@@ -91,6 +91,16 @@ void problem_advise(struct problem *problem, struct advice step)
     problem->steps[problem->step_count++] = step;
 }
 
+struct problem problem_omit_last_resorts(struct problem problem)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < problem.step_count; i++)
+        if (!problem.steps[i].is_last_resort)
+            problem.steps[kept++] = problem.steps[i];
+    problem.step_count = kept;
+    return problem;
+}
+
 void problem_add_name(struct problem *problem, const char *role, const char *name)
 {
     struct problem_names *group = problem->names;

@@ -87,6 +87,9 @@ void problem_add_name(struct problem *problem, const char *role, const char *nam
 void problem_add_validators(struct problem *problem, const char *role, const json_t *list,
                             size_t count);
 
+/* Returns the problem without the steps that are last resorts. */
+struct problem problem_omit_last_resorts(struct problem problem);
+
 /* Returns whether a step has this command. */
 bool problem_has_command(const struct problem *problem, const struct shell_line *command);
 /* Returns the command to type: that of the first step which offers one. It can be empty. */

@@ -96,7 +96,8 @@ struct advice advise_restart(const struct agent *agent)
     if (advice_exists(&earlier))
         return earlier;
     if (vitals_is_signer_away(&agent->vitals))
-        return advice_say("bring its remote signer back, as no restart helps before");
+        return advice_mention(reboot, "if its remote signer runs and still signs nothing, restart "
+                                      "the node");
     if (guard_suspects_spare(agent))
         return advice_mention(SHELL_LINE("stagger", "unpause"),
                               "once no other host signs with its key, allow it to sign before you "
@@ -225,13 +226,12 @@ void advise_on_used_budget(const struct agent *agent, struct problem *problem)
     struct shell_line undo = SHELL_LINE("stagger", "rollback");
     const bool is_in_turn = m->state > COORD_OFFLINE && !coord_between_turns(m->state);
     const bool is_queued = is_in_turn && (m->errand != ERRAND_NONE || m->later_ms > 0);
-    const bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
     if (is_queued)
         problem_advise(problem,
                        advice_mention(cancel, "to undo it, first end the request that waits"));
     else if (!advice_is_safe(agent, &undo))
         undo = cancel;
-    problem_advise(problem, advice_withhold_if(is_queued || might_migrate,
+    problem_advise(problem, advice_withhold_if(is_queued || guard_might_migrate(agent),
                                                advice_offer(undo, "%s", describe_undo(agent))));
 }
 
@@ -255,7 +255,7 @@ struct advice advise_on_no_signature(const struct agent *agent)
     if (agent->core.memory.step == STEP_RESTORE)
         return advise_wait_for_restore(agent);
     if (is_just_started(agent))
-        return advice_say("it was started a moment ago; wait for its first signature");
+        return advice_say("it has only just come back; wait for its first signature");
     const struct verdict_evidence *evidence = &agent->guard.trial.evidence;
     if (guard_is_on_trial(agent) && evidence->counting.ms != 0 &&
         evidence->run < FIRST_SIGNATURE_BLOCKS)

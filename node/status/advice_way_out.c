@@ -1,11 +1,14 @@
 /* Turns the ways out for a node that exits or hangs (coord/way_out.h) into steps. */
-#include <string.h>
+#include <sys/stat.h>
 
 #include "coord/way_out.h"
 #include "node/backup/fingerprint.h"
 #include "node/backup/version_copy.h"
+#include "node/base/phrase.h"
 #include "node/guard/basis.h"
 #include "node/guard/guard.h"
+#include "node/guard/last_words.h"
+#include "node/home/places.h"
 #include "node/status/status.h"
 #include "node/upgrade/situation.h"
 #include "node/upgrade/versions.h"
@@ -76,8 +79,7 @@ static void advise_on_changed_version(const struct agent *agent, bool has_failed
 static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
                               const struct way_out_facts *facts, struct problem *problem)
 {
-    const bool has_failed = vitals_is_crashing(&agent->vitals) || facts->cause != ERROR_UNKNOWN ||
-                            vitals_get_failure_kind(&agent->vitals) != FAILURE_NONE;
+    const bool has_failed = facts->has_failed || facts->cause != ERROR_UNKNOWN;
     const bool awaits_data =
         facts->cause == ERROR_WRONG_HASH && facts->chain != WAY_OUT_CHAIN_HALTED;
     const struct advice earlier = advise_earlier_version(agent);
@@ -89,7 +91,7 @@ static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
         problem_advise(problem, advice_withhold_if(true, advise_undo(agent)));
     else if (fit == WAY_OUT_YES || facts->version == VITALS_CHANGED)
         advise_on_changed_version(agent, has_failed && fit == WAY_OUT_YES, awaits_data, problem);
-    else
+    else if (!awaits_data) /* advise_undoing_block() names the build in its place */
         problem_advise(problem,
                        advice_mention(versions_advise_build(agent),
                                       facts->cause == ERROR_WRONG_HASH
@@ -97,33 +99,96 @@ static void advise_on_version(const struct agent *agent, enum way_out_fit fit,
                                           : "if its binary has changed, bring one that works"));
 }
 
+static struct advice advise_undoing_patch(const struct agent *agent, enum error_cause cause)
+{
+    const struct shell_line with_data = SHELL_LINE("stagger", "rollback", "--restore");
+    if (cause != ERROR_WRONG_HASH)
+        return advice_mention(SHELL_LINE("stagger", "rollback"),
+                              "if its latest patch can be the cause, undo that");
+    if (vitals_does_halt_stand(&agent->vitals) || !advice_is_safe(agent, &with_data))
+        return ADVICE_NONE;
+    return advice_mention(with_data, "if its latest patch has caused that, undo it with its data");
+}
+
+struct advice advise_fixed_release(const struct agent *agent)
+{
+    return advice_mention(runtime_driver(agent->settings)->uses_tree
+                              ? SHELL_LINE("stagger", "reboot", "--to", "NAME", "--file", "FILE")
+                              : versions_advise_build(agent),
+                          "if the operators agree on a fixed release, install it");
+}
+
 /* --- the data --- */
 
-/* Adds the steps of "Load a snapshot" in MAINTENANCE.md. A node that misses blocks needs no turn. */
-static void advise_new_data(const struct agent *agent, const char *condition, bool is_chain_unknown,
-                            struct problem *problem)
+/* Returns the `rollback` of the node's binary, as the owner of its home: root would leave files
+ * that the node cannot open. */
+static struct shell_line make_block_rollback_command(const struct agent *agent)
 {
-    struct shell_line pause = SHELL_LINE("stagger", "pause", "--reason", "snapshot", "--wait");
+    const char *home = place_home(agent->settings);
+    struct shell_line line = {};
+    struct cosmovisor tree;
+    struct stat about;
+    char binary[COSMOVISOR_PATH_MAX], user[32], group[32];
+    if (!cosmovisor_find(&tree, agent->settings, nullptr) ||
+        !cosmovisor_binary(&tree, nullptr, binary, nullptr))
+        text_fit(binary, sizeof binary, "BINARY");
+    if (home && stat(home, &about) == 0 && about.st_uid != 0)
+        line =
+            SHELL_LINE("setpriv", text_fit(user, sizeof user, "--reuid=%u", about.st_uid),
+                       text_fit(group, sizeof group, "--regid=%u", about.st_gid), "--keep-groups");
+    const char *const words[] = {binary, "rollback", "--home", home ? home : "HOME"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+        shell_add_word(&line, words[i]);
+    return line;
+}
+
+/* Adds the steps of "If the switch came at the wrong block" in UPGRADE.md. A node that misses blocks
+ * needs no turn. */
+static void advise_undoing_block(const struct agent *agent, bool might_need_build,
+                                 struct problem *problem)
+{
+    struct shell_line pause = SHELL_LINE("stagger", "pause", "--reason", "hash", "--wait");
+    struct shell_line build = versions_advise_build(agent);
     if (runtime_driver(agent->settings)->starts)
         shell_add_word(&pause, "--stop");
     if (!advice_is_safe(agent, &pause))
         shell_add_word(&pause, "--force");
-    const bool can_pause = advice_is_safe(agent, &pause);
-    problem_advise(problem,
-                   advice_mention(can_pause ? pause : (struct shell_line){},
-                                  "%s%sreplace its data by a backup or a snapshot, and keep its "
-                                  "priv_validator_state.json (MAINTENANCE.md); first stop %s",
-                                  condition,
-                                  is_chain_unknown
-                                      ? "only if the chain still makes blocks without this node, "
-                                      : "",
-                                  can_pause ? "it" : "the agent and the node"));
-    if (can_pause)
-        problem_advise(problem, advice_mention(SHELL_LINE("stagger", "unpause", "--wait"),
-                                               "with the new data in place, start it"));
+    problem_advise(problem, advice_mention(pause, "no restart corrects its state, so stop it"));
+    problem_advise(problem, advice_mention(make_block_rollback_command(agent),
+                                           "let its binary take the last block back"));
+    if (might_need_build && shell_has_command(&build)) {
+        shell_add_word(&build, "--end-maintenance");
+        problem_advise(problem,
+                       advice_mention(build, "if the others run a different build, bring it"));
+    }
+    problem_advise(problem, advice_mention(SHELL_LINE("stagger", "unpause", "--wait"), "start it"));
+}
+
+struct advice advise_new_data(const struct agent *agent, const char *condition)
+{
+    if (!runtime_driver(agent->settings)->starts || agent_node_or_chain_is_upgrading(agent))
+        return advice_say("%sload a snapshot by hand (MAINTENANCE.md)", condition);
+    struct shell_line load = SHELL_LINE("stagger", "reboot", "--snapshot", "URL", "--wait");
+    if (agent_is_in_maintenance(agent))
+        shell_add_word(&load, "--end-maintenance");
+    return advice_mention(load, "%sload a snapshot", condition);
 }
 
 /* --- the whole --- */
+
+static struct advice word_look_outside(enum way_out_outside outside, enum way_out_chain chain)
+{
+    if (outside == WAY_OUT_CHECK_PEERS)
+        return advice_say("check that its sentries or other peers run, and have the latest block");
+    if (outside == WAY_OUT_CHECK_SIGNER)
+        return advice_say("check that its remote signer runs, and reaches it");
+    if (outside != WAY_OUT_ASK_CHAIN)
+        return ADVICE_NONE;
+    return advice_say(chain == WAY_OUT_CHAIN_HALTED
+                          ? "keep its data, since the chain has halted and might need their votes; "
+                            "ask the other operators whether they have the same failure"
+                          : "see first whether the chain still makes blocks without this node");
+}
 
 static void advise_on_proven_cause(enum error_cause cause, struct problem *problem)
 {
@@ -132,8 +197,6 @@ static void advise_on_proven_cause(enum error_cause cause, struct problem *probl
                        advice_say("give it what the error says that it lacks on this host"));
     else if (cause == ERROR_KILLED)
         problem_explain(problem, "it might have run out of memory");
-    else if (cause == ERROR_SIGNER_AWAY)
-        problem_advise(problem, advice_say("start its remote signer, or repair that connection"));
     else if (cause == ERROR_WRONG_STORES)
         problem_explain(problem, "its binary expects other stores than its data have");
     else if (cause == ERROR_OLDER_THAN_DATA)
@@ -179,26 +242,53 @@ static struct ways_out choose_ways(const struct agent *agent, const struct way_o
     struct ways_out ways = way_out_choose(facts);
     const bool is_upgrading = agent_node_or_chain_is_upgrading(agent) || *agent->node.missed ||
                               facts->cause == ERROR_NO_HANDLER;
+    if (ways.outside == WAY_OUT_ASK_CHAIN && (is_upgrading || is_version_judged_by_trial(agent)))
+        ways.outside = WAY_OUT_NOTHING_OUTSIDE;
     if (is_upgrading)
-        return (struct ways_out){.is_restart_first = true};
-    if (is_version_judged_by_trial(agent)) /* its rollback brings the data back */
+        return (struct ways_out){.outside = ways.outside, .is_restart_first = true};
+    if (is_version_judged_by_trial(agent)) { /* its rollback brings the data back */
         ways.data = WAY_OUT_NO;
+        ways.awaits_release = false;
+    }
     return ways;
+}
+
+/* Returns the error with which the node has stopped, or "". One that answers has outlived its
+ * exits. */
+static const char *find_error(const struct agent *agent)
+{
+    const struct failure_line *logged = &vitals_get_failure(&agent->vitals)->line;
+    const struct node_words *words = last_words_get(agent);
+    if (logged->kind != FAILURE_NONE)
+        return logged->text;
+    return !agent->vitals.run.answers && words->rank >= WORDS_ERROR ? words->quote : "";
 }
 
 static struct way_out_facts gather_facts(const struct agent *agent, enum error_cause cause)
 {
     const struct vitals *vitals = &agent->vitals;
+    const struct shell_line rollback = SHELL_LINE("stagger", "rollback");
+    const char *home = place_home(agent->settings), *error = find_error(agent);
+    const bool might_spare_sign = guard_suspects_spare(agent) || guard_signs_elsewhere(agent) ||
+                                  phrase_is_in(error, PHRASE_OWN_SIGNATURE);
     return (struct way_out_facts){
         .cause = cause,
         .version = vitals_find_version_change(vitals),
         .settings = vitals_find_settings_change(vitals),
+        .has_patch = agent->owner.life.way_back.stage == WAY_BACK_OPEN &&
+                     !is_version_judged_by_trial(agent) && advice_is_safe(agent, &rollback),
         .was_restart_tried = vitals_was_restart_tried(vitals),
-        .lacks_peers = vitals->run.answers && vitals_count_peers(vitals) == 0 &&
-                       vitals_get_failure_kind(vitals) == FAILURE_NONE,
-        .does_key_sign = vitals_signs_without_rpc(vitals) || guard_suspects_spare(agent) ||
-                         guard_signs_elsewhere(agent),
+        .answers = vitals->run.answers,
+        .has_failed = vitals_is_crashing(vitals) || *error,
+        .has_signer = home && place_signs_remotely(home),
+        .does_key_sign = vitals_signs_without_rpc(vitals) || might_spare_sign,
         .chain = way_out_judge_chain(vitals)};
+}
+
+struct advice advise_looking_outside(const struct agent *agent, enum error_cause cause)
+{
+    const struct way_out_facts facts = gather_facts(agent, cause);
+    return word_look_outside(choose_ways(agent, &facts).outside, facts.chain);
 }
 
 void advise_ways_out(const struct agent *agent, enum error_cause cause, struct advice restart,
@@ -206,9 +296,6 @@ void advise_ways_out(const struct agent *agent, enum error_cause cause, struct a
 {
     const struct vitals *vitals = &agent->vitals;
     const struct way_out_facts facts = gather_facts(agent, cause);
-    if (facts.lacks_peers)
-        restart = advice_add_condition("check that its sentries or other peers run; if they do, ",
-                                       restart);
     const struct ways_out ways = choose_ways(agent, &facts);
     const bool is_undone =
         facts.version == VITALS_CHANGE_UNDONE || facts.settings == VITALS_CHANGE_UNDONE;
@@ -216,6 +303,10 @@ void advise_ways_out(const struct agent *agent, enum error_cause cause, struct a
         facts.version == VITALS_UNCHANGED && facts.settings == VITALS_UNCHANGED;
     const bool is_restart_useless =
         cause == ERROR_UNKNOWN && is_unchanged && !ways.is_restart_first;
+    if (problem->step_count == 0) /* otherwise the caller has put that before its own steps */
+        problem_advise(problem, word_look_outside(ways.outside, facts.chain));
+    if (ways.outside == WAY_OUT_CHECK_PEERS && ways.is_restart_first)
+        restart = advice_add_condition("if they do, ", restart);
     if (!is_undone)
         advise_on_proven_cause(cause, problem);
     if (is_undone && ways.is_restart_first)
@@ -246,20 +337,21 @@ void advise_ways_out(const struct agent *agent, enum error_cause cause, struct a
                                                      ways.settings == WAY_OUT_YES
                                                          ? advise_next_start(agent, restart)
                                                          : restart));
+    if (ways.undoes_patch)
+        problem_advise(problem, advise_undoing_patch(agent, cause));
+    if (cause == ERROR_WRONG_HASH && ways.data != WAY_OUT_NO)
+        advise_undoing_block(agent, ways.version == WAY_OUT_IF, problem);
     if (ways.settings != WAY_OUT_YES && ways.version != WAY_OUT_YES)
         problem_advise(problem, remedy_advise_log(agent->settings));
+    if (ways.awaits_release)
+        problem_advise(problem, advise_fixed_release(agent));
     if (ways.data != WAY_OUT_NO) {
-        const char *condition = "if nothing else helps, ";
-        if (cause == ERROR_WRONG_HASH)
-            condition = "no restart corrects its state, so ";
-        else if (is_restart_useless)
-            condition = "unless its log shows a different cause, ";
-        advise_new_data(agent, condition, ways.data == WAY_OUT_IF, problem);
-    } else if (facts.chain == WAY_OUT_CHAIN_HALTED && !ways.is_restart_first &&
-               (is_restart_useless || cause == ERROR_WRONG_HASH)) {
-        problem_advise(problem, advice_say("keep its data, since the chain has halted and might "
-                                           "need their votes; ask the other operators whether they "
-                                           "have the same failure"));
+        struct advice data = advise_new_data(
+            agent, ways.data == WAY_OUT_IF ? "only if the chain continues, and nothing else helps, "
+                                           : "if nothing else helps, ");
+        data.is_last_resort =
+            cause != ERROR_WRONG_HASH && !phrase_is_in(find_error(agent), PHRASE_DATABASE_BROKEN);
+        problem_advise(problem, data);
     }
     if (problem_get_remedy(problem).count == 0)
         problem_advise(problem, remedy_advise_log(agent->settings));

@@ -424,7 +424,7 @@ static struct agent_reason find_blocker_besides_group(const struct agent *agent,
     const char *lack = guard_awaits_witness(agent) ? guard_explain_missing_evidence(agent) : NULL;
     if (lack)
         return reason_format("witness", true, "nothing shows that no spare signs: %s", lack);
-    if (agent->log.waiting_for[0] && status_is_node_starting(agent))
+    if (agent->log.waiting_for[0] && vitals_is_starting(&agent->vitals))
         return make_reason_from_problem("agent", true, status_explain_start(agent));
     /* No one should start a node that the agent refuses to start. */
     if (agent->log.waiting_for[0] && !agent->vitals.run.answers &&

@@ -74,11 +74,23 @@ struct concerns *concerns_collect_for_alerts(const struct agent *agent)
     return all;
 }
 
+/* Moves a halt of the chain before this node's failure at its block, which all nodes can have. */
+static void put_stopped_chain_first(struct concerns *all)
+{
+    const struct concern *found = concerns_find_case(all, PROBLEM_CHAIN_STOPPED);
+    if (!found || all->list[0].problem.code != PROBLEM_CONSENSUS_FAILURE)
+        return;
+    const struct concern halt = *found;
+    memmove(&all->list[1], &all->list[0], (size_t)(found - all->list) * sizeof halt);
+    all->list[0] = halt;
+}
+
 struct concerns *concerns_collect(const struct agent *agent)
 {
     struct concerns *all = concerns_collect_for_alerts(agent);
     concerns_show_standing_outage(agent, all);
     sort_by_urgency(all);
+    put_stopped_chain_first(all);
     return all;
 }
 

@@ -61,7 +61,10 @@ bool advise_after_missed_height(const struct agent *agent, struct problem *probl
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot", "--to", name,
                                                           "--end-maintenance"),
                                                "then end the maintenance"));
-    } else if (is_hash_wrong && (guard_has_open_failure(agent) || summary.is_installed_late)) {
+    } else if (is_hash_wrong && summary.is_installed_late) {
+        problem_advise(problem,
+                       advise_new_data(agent, "the new version has rejected its data, so "));
+    } else if (is_hash_wrong && guard_has_open_failure(agent)) {
         problem_advise(
             problem, advice_offer(SHELL_LINE("stagger", "pause", "--stop", "--reason", "snapshot"),
                                   "stop it for a snapshot, as the new version has rejected its "
@@ -77,8 +80,6 @@ bool advise_after_missed_height(const struct agent *agent, struct problem *probl
         problem_advise(problem, advice_offer(cancel, "drop the plan"));
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "reboot", "--to", "VERSION"),
                                                "then install the new version"));
-        problem_advise(problem, advice_say("if its app hash differs, load a snapshot from after "
-                                           "the upgrade"));
     }
     return true;
 }

@@ -61,7 +61,7 @@ static void explain_silent_node(const struct agent *agent, struct problem *probl
     const struct vitals_run *run = &agent->vitals.run;
     uint64_t own = vitals_get_height(&agent->vitals), head = find_others_height(agent);
     bool is_busy = agent_upgrade_has_node(agent) || guard_is_node_loading(agent) ||
-                   status_is_node_starting(agent) ||
+                   vitals_is_starting(&agent->vitals) ||
                    (run->answers && own + CONCERN_BEHIND_BLOCKS < head &&
                     vitals_is_node_rising(&agent->vitals));
     if (!run->answers)
@@ -78,6 +78,8 @@ static void explain_silent_node(const struct agent *agent, struct problem *probl
     else
         problem_explain(problem, "its node is at block %" PRIu64, own);
     status_explain_peers(agent, problem);
+    if (!is_busy && vitals_is_node_stalled(&agent->vitals))
+        problem_advise(problem, advise_looking_outside(agent, ERROR_UNKNOWN));
     problem_advise(problem, is_busy ? ADVICE_NONE : advise_on_no_signature(agent));
     problem_advise(problem, remedy_advise_log(agent->settings));
 }

@@ -76,7 +76,7 @@ static bool has_problem(const struct concerns *all, enum problem_code code)
 static bool is_own_absence_told(const struct agent *agent, const struct concerns *all)
 {
     return agent->feed || concern_has_error(all, MESSAGE_NODE) || planned_explains_absence(agent) ||
-           status_is_node_starting(agent) || agent_is_away(agent) ||
+           vitals_is_starting(&agent->vitals) || agent_is_away(agent) ||
            agent_node_or_chain_is_upgrading(agent);
 }
 

@@ -2,7 +2,6 @@
  * again, unless planned work explains it (planned.h). */
 #include <inttypes.h>
 
-#include "node/base/recent.h"
 #include "node/driver/remedy.h"
 #include "node/home/halt_settings.h"
 #include "node/home/databases.h"
@@ -47,19 +46,6 @@ void status_explain_peers(const struct agent *agent, struct problem *problem)
     int64_t peers = vitals_count_peers(&agent->vitals);
     if (peers >= 0)
         problem_explain(problem, "it has %" PRId64 " peer%s", peers, peers == 1 ? "" : "s");
-}
-
-bool status_is_node_starting(const struct agent *agent)
-{
-    const struct vitals *vitals = &agent->vitals;
-    bool is_delayed = start_is_delayed(agent->guard.answer);
-    bool has_failed = (*agent->node.trouble && !is_delayed) || vitals_is_crashing(vitals) ||
-                      agent_turn_cannot_start(agent) || owner_repeats_start(&agent->owner);
-    bool waits_at_boot = is_delayed && vitals->run.began_ms == 0 && !vitals->run.answers &&
-                         vitals->exits.count == 0 && is_recent(vitals->opened_ms, WORK_START_MS);
-    if (!agent->runtime || !agent_node_is_meant_to_run(agent) || has_failed)
-        return false;
-    return (vitals_is_starting(vitals) || waits_at_boot) && !vitals_signs_without_rpc(vitals);
 }
 
 struct problem status_explain_start(const struct agent *agent)
@@ -117,11 +103,10 @@ bool status_is_node_worked_on(const struct agent *agent)
 
 /* Returns whether the node runs, and has not had the time of a restart since its start. To advise a
  * further restart then can keep a node that starts slowly from ever coming up. */
-static bool is_start_unfinished(const struct agent *agent)
+static bool is_within_expected_time(const struct agent *agent)
 {
-    return can_runtime_see_node(agent) &&
-           vitals_is_start_unfinished(&agent->vitals,
-                                      settings_ms(agent->settings, SETTING_AGENT_EXPECTED));
+    return can_runtime_see_node(agent) && vitals_measure_opening_ms(&agent->vitals) <
+                                              settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
 }
 
 /* Explains a node that runs, but neither answers nor signs. */
@@ -212,10 +197,7 @@ static struct problem explain_owed_start(const struct agent *agent, const char *
 static struct problem explain_unreachable_node(const struct agent *agent, bool out)
 {
     struct problem problem = problem_make(PROBLEM_NODE_SILENT);
-    const char *home = place_home(agent->settings);
-    if (home && place_signs_remotely(home))
-        problem_advise(&problem, advice_say("check that its remote signer runs, without which it "
-                                            "exits at each start"));
+    problem_advise(&problem, advise_looking_outside(agent, last_words_get(agent)->cause));
     problem_advise(&problem, advise_start(agent));
     problem_advise(&problem,
                    advice_add_condition("if it runs, ", runtime_driver(agent->settings)->starts
@@ -326,12 +308,12 @@ bool status_explain_node_down(const struct agent *agent, bool lasts, struct prob
         *problem = explain_owed_start(agent, trouble, words);
     else if (*trouble)
         *problem = explain_exited_node(agent, trouble, words);
-    else if (status_is_node_starting(agent) &&
+    else if (vitals_is_starting(&agent->vitals) &&
              (can_runtime_see_node(agent) || !planned_is_overdue(agent)))
         *problem = status_explain_start(agent);
     else if (vitals_is_signing_unseen(&agent->vitals))
         *problem = explain_voting_node(agent);
-    else if (guard_is_node_loading(agent) || is_start_unfinished(agent))
+    else if (guard_is_node_loading(agent) || is_within_expected_time(agent))
         *problem = explain_hanging_node(agent, true);
     else if (can_runtime_see_node(agent) && !out && !is_unanswered_for_long(agent))
         *problem = explain_hanging_node(agent, false);
@@ -352,11 +334,11 @@ bool status_explain_silent_node(const struct agent *agent, struct problem *probl
         vitals->outage.was_critical ||
         vitals_measure_unanswered_ms(vitals) >= vitals_get_limit_ms(vitals, VITALS_DOWN_LIMIT);
     if (!is_silent || !has_lasted || !agent_node_is_meant_to_run(agent) ||
-        planned_explains_absence(agent) || status_is_node_starting(agent))
+        planned_explains_absence(agent) || vitals_is_starting(&agent->vitals))
         return false;
     *problem = can_runtime_see_node(agent)
                    ? explain_hanging_node(agent, guard_is_node_loading(agent) ||
-                                                     is_start_unfinished(agent))
+                                                     is_within_expected_time(agent))
                    : explain_unreachable_node(agent, false);
     return true;
 }

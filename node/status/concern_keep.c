@@ -81,6 +81,8 @@ static struct concern *add_remembered(const struct agent *agent, const struct kn
     problem.stage = known->stage;
     problem_explain(&problem, "%s", known->code ? "" : known->gist);
     problem_explain(&problem, "%s", why);
+    if (advice_exists(&step) && agent->vitals.run.answers && vitals_is_node_stalled(&agent->vitals))
+        problem_advise(&problem, advise_looking_outside(agent, ERROR_UNKNOWN));
     problem_advise(&problem, step);
     struct concern *concern = concern_add(agent, all, known->level, problem);
     concern_set_case(concern, known->case_of, known->subject);

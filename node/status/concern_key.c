@@ -118,7 +118,12 @@ static void report_silent_spare(const struct agent *agent, struct concerns *all)
     struct problem problem = problem_make(PROBLEM_SPARE_SILENT);
     int64_t silent_ms = status_measure_spare_silence_ms(agent);
     char took[INPUT_DURATION_MAX];
-    problem_explain(&problem, "its key has signed elsewhere, and not for %s",
+    const bool sees_blocks = guard_get_key_sight(agent).sees_new_blocks ||
+                             vitals_judge_chain(&agent->vitals) != VERDICT_CHAIN_UNKNOWN;
+    problem_explain(&problem,
+                    sees_blocks ? "its key has signed elsewhere, and not for %s"
+                                : "its key has signed elsewhere %s ago, and the agent sees no "
+                                  "blocks that would show whether it still does",
                     concern_format_duration(silent_ms, took));
     problem_advise(&problem, advice_say("check the other host, since this node is kept down"));
     for (uint32_t i = 0; i < key.step_count; i++)

@@ -261,7 +261,7 @@ void concerns_remember(struct agent *agent, const struct concerns *all)
     uint32_t kept = all->count;
     bool changed = false;
     for (uint32_t k = 0; k < all->count; k++) {
-        now[k] = make_memory_entry(memory, &all->list[k], status_is_node_starting(agent));
+        now[k] = make_memory_entry(memory, &all->list[k], vitals_is_starting(&agent->vitals));
         const struct known_concern *before = find_remembered_concern(memory, &all->list[k]);
         changed |= !before || before->level != now[k].level;
     }

@@ -13,6 +13,7 @@
 #include "node/status/status.h"
 #include "node/guard/guard.h"
 #include "node/vitals/witness.h"
+#include "node/upgrade/missed_fork.h"
 #include "node/upgrade/situation.h"
 
 #define ALONE_MS 60000
@@ -103,8 +104,11 @@ static struct problem explain_stopped_chain(const struct agent *agent)
     if (!vitals_is_halt_proven(&agent->vitals))
         add_lack_of_witnesses(agent, &problem);
     add_own_part_in_halt(agent, &problem);
-    problem_advise(&problem, advice_say("%skeep this node running, and contact the other operators",
-                                        problem.step_count > 0 ? "otherwise " : ""));
+    problem_advise(&problem, advice_say("%s%s, and contact the other operators",
+                                        problem.step_count > 0 ? "otherwise " : "",
+                                        agent->vitals.run.answers ? "keep this node running"
+                                                                  : "bring this node back"));
+    problem_advise(&problem, advise_fixed_release(agent));
     if (!rollcall_add_to_problem(rollcall_get(agent->rollcall), &problem))
         add_down_validators(agent, &problem);
     return problem;
@@ -152,7 +156,6 @@ static struct problem explain_node_left_behind(const struct agent *agent, uint64
                     theirs);
     status_explain_peers(agent, &problem);
     advise_ways_out(agent, ERROR_UNKNOWN, advise_undo_or_restart(agent), &problem);
-    problem_advise(&problem, advice_say("also check its peers and its disk"));
     return problem;
 }
 
@@ -233,20 +236,43 @@ static bool is_node_returning(const struct agent *agent)
     return is_behind && planned_explains_absence(agent) && !vitals_is_halt_proven(&agent->vitals);
 }
 
-/* Adds a concern if no new blocks come, unless a planned halt, planned work or a failure of the
- * node explains that. */
+/* Returns whether others show that the chain has halted, and no upgrade is the reason. That can be
+ * seen through a node that does not work. */
+static bool is_halt_unplanned(const struct agent *agent)
+{
+    if (agent_node_or_chain_is_upgrading(agent) || agent->node.halted ||
+        halt_has_network_left(agent))
+        return false;
+    return vitals_does_halt_stand(&agent->vitals) &&
+           find_height_ahead(agent, find_node_height(agent)) == 0;
+}
+
+/* Adds a concern if no new blocks come, unless a planned halt or planned work explains that. A
+ * failure of the node explains all but a halt that others confirm. */
 static void check_block_production(const struct agent *agent, struct concerns *all)
 {
-    int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
-    bool tells = !situation_is_chain_halted(agent, HALT_LIKELY) && agent->vitals.run.answers;
+    const struct vitals *vitals = &agent->vitals;
+    const int64_t silent_ms = agent->follow.ready ? measure_silence_ms(agent) : 0;
+    if (situation_is_chain_halted(agent, HALT_LIKELY))
+        return;
+    const bool sees_chain =
+        agent->follow.ready &&
+        (vitals->run.answers || vitals_judge_chain(vitals) == VERDICT_CHAIN_MOVES);
     concern_mark_known(all, MESSAGE_HALTED,
-                       agent->follow.ready && tells && silent_ms == 0 &&
-                           !vitals_does_halt_stand(&agent->vitals));
-    bool is_reading_behind = silent_ms > 0 && !vitals_is_node_stalled(&agent->vitals) &&
-                             find_node_height(agent) > view_head(agent_view(agent)).n;
-    if (silent_ms > 0 && tells && !is_reading_behind && !awaits_witnesses(agent) &&
-        !is_node_returning(agent) &&
-        (!concern_has_node_error(all) || status_is_hash_disputed(agent)))
+                       sees_chain && silent_ms == 0 && !vitals_does_halt_stand(vitals));
+    if (silent_ms == 0)
+        return;
+    if (concern_has_node_error(all) && !status_is_hash_disputed(agent)) {
+        if (is_halt_unplanned(agent))
+            concern_add(agent, all, MESSAGE_CRITICAL, explain_stopped_chain(agent))->since_ms =
+                agent_now().ms - silent_ms;
+        return;
+    }
+    const bool is_reading_behind =
+        !vitals_is_node_stalled(vitals) && find_node_height(agent) > view_head(agent_view(agent)).n;
+    const bool is_transient =
+        is_reading_behind || awaits_witnesses(agent) || is_node_returning(agent);
+    if (vitals->run.answers && !is_transient)
         concern_add(agent, all, MESSAGE_CRITICAL, explain_no_blocks(agent))->since_ms =
             agent_now().ms - silent_ms;
 }

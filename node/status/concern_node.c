@@ -154,7 +154,8 @@ static void report_node_lag(const struct agent *agent, uint64_t own, uint64_t he
     status_explain_peers(agent, &problem);
     if (hangs)
         advise_ways_out(agent, ERROR_UNKNOWN, advise_undo_or_restart(agent), &problem);
-    problem_advise(&problem, advice_say("%scheck its peers and its disk", hangs ? "also " : ""));
+    else
+        problem_advise(&problem, advice_say("check its peers and its disk"));
     problem_advise(&problem, remedy_advise_log(agent->settings));
     concern_add(agent, all, hangs ? MESSAGE_CRITICAL : MESSAGE_WARNING, problem);
 }
@@ -202,7 +203,7 @@ static void report_fork(const struct agent *agent, const struct vitals_answer *o
                    way_out_judge_chain(&agent->vitals) == WAY_OUT_CHAIN_HALTED
                        ? advice_say("keep its data while the chain has halted, and compare that "
                                     "block with the other operators")
-                       : advice_say("restore the node from a snapshot"));
+                       : advise_new_data(agent, ""));
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 
@@ -417,8 +418,9 @@ static void report_missing_signer(const struct agent *agent, struct concerns *al
     problem_quote(&problem, QUOTE_NODE, line);
     problem_advise(&problem, basis_advise_on_signer_line(agent));
     problem_advise(&problem, advice_say("%s", repair));
+    if (agent->vitals.run.answers)
+        problem_advise(&problem, advise_restart(agent));
     problem_advise(&problem, advice_add_condition(stays_down ? "then " : "", next));
-    problem_warn(&problem, "no restart and no other version helps without the signer");
     concern_add(agent, all, MESSAGE_CRITICAL, problem)->since_ms = get_down_since_ms(agent);
 }
 
@@ -454,7 +456,7 @@ static const char *find_agent_trouble(const struct agent *agent)
     bool is_joining = agent->vitals.run.answers &&
                       vitals_measure_start_ms(&agent->vitals) < WORK_START_MS &&
                       !*find_obstacle(agent);
-    bool is_absence_known = planned_explains_absence(agent) || status_is_node_starting(agent) ||
+    bool is_absence_known = planned_explains_absence(agent) || vitals_is_starting(&agent->vitals) ||
                             is_joining || (agent->alarm.work.is_repair && agent_is_away(agent));
     if (!agent->follow.ready && lacks_node && is_absence_known)
         return "";
@@ -521,7 +523,9 @@ static void check_agent_disk(const struct agent *agent, struct concerns *all)
 static bool is_start_ordinary(const struct agent *agent)
 {
     const struct agent_alarm *alarm = &agent->alarm;
-    return status_is_node_starting(agent) && !planned_explains_absence(agent) &&
+    if (!agent->runtime || !agent_node_is_meant_to_run(agent) || planned_explains_absence(agent))
+        return false;
+    return vitals_is_starting(&agent->vitals) &&
            vitals_measure_unanswered_ms(&agent->vitals) < WORK_START_MS &&
            agent->vitals.exits.without_block == 0 && !alarm->work.is_repair &&
            alarm->answer != ALARM_RINGS;

@@ -58,7 +58,7 @@ static bool is_node_mending(const struct agent *agent)
         vitals_is_signer_away(&agent->vitals) || guard_awaits_key_release(agent))
         return false;
     if (!agent->vitals.run.answers)
-        return status_is_node_starting(agent) || guard_is_node_loading(agent);
+        return vitals_is_starting(&agent->vitals) || guard_is_node_loading(agent);
     int64_t start_ms = vitals_measure_start_ms(&agent->vitals);
     bool catches_up =
         vitals_is_node_rising(&agent->vitals) &&
@@ -198,5 +198,5 @@ void concerns_join_outage(const struct agent *agent, struct concerns *all)
     all->known &= ~(1u << MESSAGE_NODE); /* its alert stands for the whole outage */
     first->problem.is_in_repair =
         work->is_repair && (work->task != WORK_NONE || owner_is_restarting(&agent->owner) ||
-                            status_is_node_starting(agent));
+                            vitals_is_starting(&agent->vitals));
 }

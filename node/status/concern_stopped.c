@@ -97,10 +97,10 @@ static void report_lost_data(const struct agent *agent, struct concerns *all)
             "stop it");
     problem_explain(&problem, "it can fail at any moment");
     problem_advise(&problem, stop);
-    problem_advise(
-        &problem, advice_mention(SHELL_LINE("stagger", "unpause"),
-                                 "then empty its folder data except for priv_validator_state.json, "
-                                 "unpack a snapshot there, and end the maintenance"));
+    struct advice load = advise_new_data(agent, "then ");
+    if (shell_has_command(&load.command) && !agent_is_in_maintenance(agent))
+        shell_add_word(&load.command, "--end-maintenance");
+    problem_advise(&problem, load);
     concern_add(agent, all, MESSAGE_CRITICAL, problem);
 }
 

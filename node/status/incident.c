@@ -1,12 +1,15 @@
 /* Gathers the facts about an incident (incident.h). */
 #include "node/status/incident.h"
 
+#include "node/notify/open_alerts.h"
 #include "node/status/alarm.h"
 #include "node/status/planned.h"
 #include "node/status/status.h"
 
 static enum incident_cover find_cover_of_work(const struct agent *agent)
 {
+    if (planned_has_return_failed(agent))
+        return COVER_SPENT;
     if (planned_is_on_time(agent))
         return COVER_ON_TIME;
     return agent->alarm.work.is_repair || planned_is_overdue(agent) ? COVER_SPENT : COVER_ABSENT;
@@ -42,6 +45,8 @@ static struct incident_facts gather_facts(const struct agent *agent)
         .work = find_cover_of_work(agent),
         .upgrade = find_cover_of_upgrade(agent),
         .is_restarting = owner_is_restarting(&agent->owner),
+        .has_paged = agent->vitals.outage.was_critical && agent->open_alerts &&
+                     reported_has_outage_page(&agent->open_alerts->list),
         .has_penalty = has_penalty(agent),
         .has_signed = agent_is_follower(agent) || has_signed_in_set(&agent->vitals),
         .does_alarm_ring = alarm->answer == ALARM_RINGS,

@@ -216,14 +216,31 @@ void planned_take_command(struct agent *agent, bool releases_key)
 
 /* --- an absent node --- */
 
-/* Returns whether a step has failed, or the node has exited since this work has started it. An exit
- * before that is the operator's stop, or that of a version which is being replaced. */
+/* Returns whether this work has started the present run. An exit before that is the operator's stop,
+ * or that of a version which is being replaced. */
+static bool has_work_started_node(const struct agent *agent)
+{
+    return agent->vitals.run.began_ms != 0 &&
+           agent->vitals.run.began_ms >= agent->alarm.work.began_ms;
+}
+
+/* Returns whether a step has failed, or the node has exited since this work has started it. */
 static bool has_work_failed(const struct agent *agent, const struct coord_memory *memory)
 {
-    bool was_started = agent->node.step == STEP_NONE && agent->vitals.run.began_ms != 0 &&
-                       agent->vitals.run.began_ms >= agent->alarm.work.began_ms;
+    const bool was_started = agent->node.step == STEP_NONE && has_work_started_node(agent);
     return memory->attempts > 0 ||
            (was_started && (*agent->node.trouble || vitals_is_crashing(&agent->vitals)));
+}
+
+bool planned_has_return_failed(const struct agent *agent)
+{
+    const struct vitals *vitals = &agent->vitals;
+    const bool is_judged_elsewhere =
+        life_is_changing(&agent->owner.life) || agent_node_or_chain_is_upgrading(agent);
+    if (agent->alarm.work.task != WORK_RETURN || is_judged_elsewhere)
+        return false;
+    return has_work_started_node(agent) &&
+           (vitals_is_crashing(vitals) || vitals->run.failure.line.kind != FAILURE_NONE);
 }
 
 /* Returns whether the chain might jail the validator unseen. Only a turn by force can be planned
@@ -239,12 +256,13 @@ static bool might_be_jailed_unseen(const struct agent *agent, const struct coord
  * time. */
 static bool is_sentry_returning(const struct agent *agent, const struct coord_memory *memory)
 {
-    bool is_starting = agent->vitals.run.began_ms != 0 &&
-                       agent->vitals.signatures.evidence.made_ms < agent->vitals.run.began_ms;
+    const bool lacks_evidence =
+        agent->vitals.run.began_ms != 0 &&
+        agent->vitals.signatures.evidence.made_ms < agent->vitals.run.began_ms;
     return agent_is_follower(agent) && memory->failed &&
            !agent->guard.trial.record.is_failure_past && coord_between_turns(memory->state) &&
            !agent->alarm.work.is_repair && agent->alarm.answer != ALARM_RINGS &&
-           (memory->step == STEP_RESTORE || is_starting);
+           (memory->step == STEP_RESTORE || lacks_evidence);
 }
 
 bool planned_explains_absence(const struct agent *agent)

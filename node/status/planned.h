@@ -44,6 +44,10 @@ bool planned_is_on_time(const struct agent *agent);
 /* Returns whether planned work or a repair has lasted longer than it is meant to. */
 bool planned_is_overdue(const struct agent *agent);
 
+/* Returns whether only the node's return was left of the work, and the node keeps exiting or has
+ * logged a failure. A trial is not meant: its rollback is a part of the work. */
+bool planned_has_return_failed(const struct agent *agent);
+
 /* Returns whether the operator is taking the key back from a spare, and is on time. */
 bool planned_returns_from_spare(const struct agent *agent);
 

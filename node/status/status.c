@@ -233,8 +233,7 @@ static void find_queue_position(const struct agent *agent, struct validator_stat
     status->place = rank == UINT32_MAX ? 0 : rank + 1;
 }
 
-/* Returns the version that is still to be installed, or "" if the work is done or being undone. */
-static const char *find_pending_target(const struct agent *agent)
+const char *status_find_pending_target(const struct agent *agent)
 {
     const struct coord_memory *m = &agent->core.memory;
     bool open = agent->turn.started && (m->errand == ERRAND_REBOOT || m->later_ms > 0 ||
@@ -258,11 +257,13 @@ struct validator_status status_compute(const struct agent *agent)
     struct validator_status status = {
         .set = classify_membership(agent),
         .wanted = agent->turn.started && agent->core.memory.errand != ERRAND_NONE,
-        .target = find_pending_target(agent),
+        .target = status_find_pending_target(agent),
     };
+    const bool lacks_blocks =
+        agent_silent_ms(agent, HALTED_MS) > 0 || rollcall_is_counted(rollcall_get(agent->rollcall));
     status.still =
-        agent_is_ready(agent) && (agent->follow.halted || agent_silent_ms(agent, HALTED_MS) > 0 ||
-                                  rollcall_is_counted(rollcall_get(agent->rollcall)));
+        agent_is_ready(agent) &&
+        (agent->follow.halted || (lacks_blocks && !vitals_is_node_rising(&agent->vitals)));
     status.sentence = describe_state(agent, &status);
     find_queue_position(agent, &status);
     status.why = status_find_blocker(agent, &status);

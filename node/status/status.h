@@ -106,9 +106,8 @@ MUST_CHECK bool status_explain_funds_for_return(const struct agent *agent, struc
  * node has not answered for a while. */
 MUST_CHECK bool status_explain_node_down(const struct agent *agent, bool lasts,
                                          struct problem *problem);
-/* Returns whether the node is starting, or the gate delays its start at a boot, and nothing is known
- * against that start. */
-bool status_is_node_starting(const struct agent *agent);
+/* Returns the version that is still to be installed, or "" if the work is done or being undone. */
+const char *status_find_pending_target(const struct agent *agent);
 /* Returns whether an outage is critical: the node's own, a penalty, most blocks missed, or a chain
  * that has stopped. */
 bool status_has_outage(const struct agent *agent);
@@ -152,6 +151,12 @@ struct advice advise_earlier_version(const struct agent *agent);
  * error proves, and `restart` the step that gets it running if nothing else is wrong. */
 void advise_ways_out(const struct agent *agent, enum error_cause cause, struct advice restart,
                      struct problem *problem);
+/* Returns the first of those steps, for a caller that puts its own after it. */
+struct advice advise_looking_outside(const struct agent *agent, enum error_cause cause);
+/* Advises a snapshot, after these words of a condition. It has the command where that can load one. */
+struct advice advise_new_data(const struct agent *agent, const char *condition);
+/* Names the command with which a halt ends that only a new version can end. */
+struct advice advise_fixed_release(const struct agent *agent);
 /* Advises how to restart a node that runs and does not work. */
 struct advice advise_restart(const struct agent *agent);
 /* Returns what has to come before a restart, if the node runs and could not start again. */

@@ -102,7 +102,8 @@ static bool describe_good_state(const struct agent *agent, const struct validato
                  *status->why.shortage ? status->why.shortage
                                        : "this validator cannot be spared now");
     else if (tells_work && work)
-        text_fit(text, MESSAGE_TEXT_MAX, "a %s is %s", work,
+        text_fit(text, MESSAGE_TEXT_MAX, "a %s is %s",
+                 *status->target && strcmp(work, "restart") == 0 ? "patch" : work,
                  is_waiting_for_turn(agent) ? "waiting for its turn" : "in progress");
     else if (tells_work)
         text_fit(text, MESSAGE_TEXT_MAX, "the node is on its way back");

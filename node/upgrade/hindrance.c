@@ -151,12 +151,7 @@ void hindrance_add_to_report(const struct agent *agent, struct upgrade_report *u
                                ? advice_offer(findings->host_repair, "let that user open it")
                                : ADVICE_NONE);
     if (would_exit_for_own_signature(agent, upgrade->height > 0))
-        add_host_hindrance(
-            upgrade, true,
-            "double_sign_check_height would make the new version exit: set it to 0 in "
-            "the node's config.toml, which needs no restart, and set it again after the "
-            "upgrade",
-            ADVICE_NONE);
+        add_host_hindrance(upgrade, true, HINDRANCE_OWN_SIGNATURE, ADVICE_NONE);
     struct fault why;
     const struct query_plan *hindered = find_plan_against_settings(agent, &why);
     if (hindered)

@@ -5,6 +5,10 @@
 
 #include <stdbool.h>
 
+#define HINDRANCE_OWN_SIGNATURE                                                                    \
+    "double_sign_check_height would make the new version exit: set it to 0 in the node's "         \
+    "config.toml, which needs no restart, and set it again after the upgrade"
+
 struct agent;
 struct upgrade_report;
 

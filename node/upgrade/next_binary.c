@@ -196,6 +196,12 @@ void next_binary_prepare(struct agent *agent, const char *name, const char *info
     ready_poll_binary(program->ready, name, &source, is_confirmed(agent, name, info));
 }
 
+bool upgrade_look_for_image(struct agent *agent)
+{
+    const struct next_binary *program = &agent->upgrade->program;
+    return program->images && !program->ready && image_watch_look_again(program->images);
+}
+
 bool next_binary_is_in_place(const struct agent *agent, const char *name)
 {
     const struct next_binary *program = &agent->upgrade->program;

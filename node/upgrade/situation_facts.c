@@ -2,12 +2,14 @@
 #include <string.h>
 
 #include "node/base/json_value.h"
+#include "node/base/phrase.h"
 #include "node/base/recent.h"
 #include "node/guard/guard.h"
 #include "node/guard/last_words.h"
 #include "node/vitals/witness.h"
 #include "node/rollcall/rollcall.h"
 #include "node/upgrade/agreed_internal.h"
+#include "node/upgrade/hindrance.h"
 #include "node/upgrade/internal.h"
 #include "node/upgrade/loss.h"
 #include "node/upgrade/missed_fork.h"
@@ -84,7 +86,8 @@ static enum halt_activity find_activity_of_node(const struct agent *agent, bool 
             return ACTIVITY_WORKS;
         return vitals_is_node_executing(&agent->vitals) ? ACTIVITY_UNSEEN : ACTIVITY_READY;
     }
-    if (guard_is_node_loading(agent) || is_recent(agent->vitals.run.began_ms, BEGINS_MS))
+    if (guard_is_node_loading(agent) || vitals_is_starting(&agent->vitals) ||
+        is_recent(agent->vitals.exits.times_ms[0], BEGINS_MS)) /* its next start follows */
         return ACTIVITY_WORKS;
     return guard_might_migrate_unseen(agent) ? ACTIVITY_UNSEEN : ACTIVITY_NONE;
 }
@@ -153,7 +156,7 @@ static bool is_node_frozen(const struct agent *agent, enum halt_activity activit
     int64_t usual_ms = settings_ms(agent->settings, SETTING_AGENT_EXPECTED);
     if (!agent->vitals.run.answers)
         return activity == ACTIVITY_NONE && is_node_up(agent) &&
-               !vitals_is_start_unfinished(&agent->vitals, usual_ms);
+               vitals_measure_opening_ms(&agent->vitals) >= usual_ms;
     return has_followed || (activity == ACTIVITY_READY && do_peers_continue);
 }
 
@@ -262,12 +265,12 @@ static struct node_trouble explain_failure_at_height(const struct agent *agent)
 {
     const char *failure = agent->upgrade->at_height.failure.text;
     const char *last_exit = agent->guard.cause.last_exit;
-    bool is_starting =
+    bool is_tried_again =
         (at_height_is_switching(agent) && agent->node.step == STEP_START) ||
         (is_node_up(agent) && !agent->vitals.run.answers &&
          is_recent(agent->vitals.exits.times_ms[0], STEP_PAUSE_MS) && /* a hang shows only later */
-         (guard_is_node_loading(agent) || is_recent(agent->vitals.run.began_ms, BEGINS_MS)));
-    if (*failure && !(is_starting && agent->vitals.exits.without_block == 0))
+         (guard_is_node_loading(agent) || vitals_is_starting(&agent->vitals)));
+    if (*failure && !(is_tried_again && agent->vitals.exits.without_block == 0))
         return (struct node_trouble){failure, agent->upgrade->at_height.is_failure_exit};
     bool is_in_doubt = vitals_is_crashing(&agent->vitals) && !agent->vitals.run.answers &&
                        is_recent(agent->vitals.run.began_ms, BEGINS_MS);
@@ -651,6 +654,15 @@ static bool gather_by_subject(const struct agent *agent, const struct upgrade_re
     }
 }
 
+/* Returns whether the version waits or exits for the validator's signatures in the latest blocks.
+ * Only new blocks would end that, and none are seen. */
+static bool is_held_by_own_signature(const struct agent *agent, const struct situation_facts *facts)
+{
+    const bool is_held =
+        agent->node.early_blocks > 0 || phrase_is_in(facts->words.quote, PHRASE_OWN_SIGNATURE);
+    return is_held && facts->of.course == COURSE_UNSEEN && guard_read_double_sign_check(agent) > 0;
+}
+
 bool situation_gather_facts(const struct agent *agent, const struct upgrade_report *report,
                             struct situation_facts *facts)
 {
@@ -663,6 +675,8 @@ bool situation_gather_facts(const struct agent *agent, const struct upgrade_repo
                                  .step = ""};
     if (!gather_by_subject(agent, report, facts))
         return false;
+    if (facts->of.need == NEEDS_NOTHING && is_held_by_own_signature(agent, facts))
+        add_need(NEEDS_HOST, HINDRANCE_OWN_SIGNATURE, facts);
     if (guard_awaits_signing_choice(agent))
         facts->of.need = NEEDS_SIGNING_CHOICE;
     if (watch->muteness != MUTE_NOT && situation_is_as_mute(watch, facts->of.muteness))

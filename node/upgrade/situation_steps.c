@@ -169,13 +169,17 @@ static void advise_on_unknown_error(const struct wording *w, struct problem *pro
     if (wording_is_in_attempt(w) || !shell_has_command(&bring))
         problem_advise(problem, advice_mention(SHELL_LINE("stagger", "upgrade", "retry"),
                                                "once you have fixed the cause, try again"));
+    struct advice data = ADVICE_NONE;
     if (diagnosis_allows_snapshot(&w->facts->of))
-        problem_advise(problem, advice_say("if the others run the same binary and nothing else "
-                                           "helps, load a snapshot from after the upgrade"));
+        data = advice_say("if the others run the same binary and nothing else helps, load a "
+                          "snapshot from after the upgrade");
     else if (w->facts->of.way_back == RETURN_NEVER && !has_other_nodes(w->agent))
-        problem_advise(problem, advice_say("only if the chain still makes blocks without this "
-                                           "node, and the error shows damaged data, %s",
-                                           name_way_to_good_data(w, COURSE_CONTINUES)));
+        data = advice_say("only if the chain still makes blocks without this node, and the error "
+                          "shows damaged data, %s",
+                          name_way_to_good_data(w, COURSE_CONTINUES));
+    data.is_last_resort = !phrase_is_in(w->facts->words.quote, PHRASE_DATABASE_BROKEN);
+    if (*w->facts->words.quote || w->agent->vitals.exits.without_block > 0)
+        problem_advise(problem, data);
 }
 
 /* Returns whether the upgrade's binary was put in place after the halt had begun. A copy can keep

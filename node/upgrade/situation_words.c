@@ -217,7 +217,11 @@ static void explain_defect(const struct wording *w, struct problem *problem)
     if (w->facts->of.defect != DEFECT_UNKNOWN ||
         (w->diagnosis.advice != ADVISE_FIND_CAUSE && w->diagnosis.advice != ADVISE_FIX_OR_LOSE))
         return;
-    problem_explain(problem, "the cause is not known");
+    if (*w->agent->node.findings.of_host)
+        problem_explain(problem, "before the halt, the agent has found: %s",
+                        w->agent->node.findings.of_host);
+    else
+        problem_explain(problem, "the cause is not known");
     explain_checksum(w, problem);
 }
 

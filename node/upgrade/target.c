@@ -224,10 +224,9 @@ static bool has_upgrade_failed(const struct agent *agent, bool is_forced)
 {
     if (at_height_get_failing_name(agent))
         return true;
-    bool might_migrate = guard_is_node_migrating(agent) || guard_might_migrate_unseen(agent);
     return life_awaits_upgrade(&agent->owner.life) && !agent->vitals.run.answers &&
            vitals_measure_watched_run_ms(&agent->vitals) >= OPENING_MS &&
-           (is_forced || !might_migrate);
+           (is_forced || !guard_might_migrate(agent));
 }
 
 bool target_has_upgrade_failed(const struct agent *agent)

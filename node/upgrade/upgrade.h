@@ -38,6 +38,8 @@ void upgrade_restore_state(struct agent *agent);
 /* Does the periodic work of all kinds of upgrade. Call it each second, and when the chain has
  * reported its plan. */
 void upgrade_poll(struct agent *agent);
+/* Looks for the next upgrade's image now, if that is missing. Returns whether it is being looked for. */
+bool upgrade_look_for_image(struct agent *agent);
 
 /* Takes note that a step of a turn has succeeded, before the core begins the next one. After a
  * stop, this can cancel the turn: a plan's version is installed only while that plan is known to

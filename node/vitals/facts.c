@@ -117,6 +117,8 @@ void writer_refresh_facts(struct agent *agent)
     struct vitals_facts facts = {
         .role = find_role(agent),
         .is_wanted = agent_node_is_meant_to_run(agent),
+        .is_start_delayed =
+            start_is_delayed(agent->guard.answer) && agent->guard.key.wait.stage != WITNESS_WAITING,
         .is_left_alone = agent->writer.is_left_alone,
         .needs_peers = needs_peers(agent),
         .cannot_sign = agent->guard.signing.needs_restart ||

@@ -59,7 +59,7 @@ class FailedPatch(test_trial_evidence.Case):
         self.assertIn(NO_BACKUP, said.partition("stopping the node")[0])
         self.assertIn("restoring the previous version", said)
         self.assertNotIn(RESTORES_DATA, said + self.agent.command("explain")[1])
-        self.agent.asked(lambda: "--reason snapshot" in self.read_status(), "a snapshot is advised")
+        self.agent.asked(lambda: "--snapshot URL" in self.read_status(), "a snapshot is advised")
         self.assertNotIn("backup list", self.read_status())
         names, note = self.list_backups()
         self.assertEqual(names, "")

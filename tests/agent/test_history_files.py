@@ -69,6 +69,18 @@ def test_a_year_of_daily_patches_is_listed_within_a_second(folder):
     assert (totals["restarts"], totals["down_ms"], totals["missed"]) == (30, 270_000, 60)
 
 
+def test_work_counts_once_if_a_full_disk_has_left_it_open(folder):
+    result = make_patch(60).splitlines(keepends=True)[-1]
+    (folder / "events.jsonl").write_text(make_patch(60) + result)
+    work = {"result": json.loads(result), "has_touched_node": True}
+    blocks = {"time_ms": int(time.time() * 1000)}
+    stale = folder / "events-open.json"
+    stale.write_text(json.dumps({"version": 1, "work": work, "blocks": blocks}))
+    stale.chmod(0o600)
+    history = read_history(folder)
+    assert (len(history["rows"]), history["totals"]["missed"]) == (1, 2)
+
+
 def test_old_files_come_first_and_bad_lines_are_skipped(folder):
     later = make_event(9, "missed", missed=50, version=2)
     (folder / "events.jsonl.1").write_text(make_event(30, "missed", missed=1) + '{"version":1,"t')

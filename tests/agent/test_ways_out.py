@@ -28,9 +28,11 @@ NODE = """#!/bin/sh
 if grep -qs wrong {home}/config/*.toml {home}/data/damage || echo "$*" | grep -q wrong; then
     echo "Error: the moon is out of phase" >&2; exit 1
 fi
+[ -e {home}/slow ] && sleep 20
 exec {real} "$@"
 """
 FAILED = 4
+SNAPSHOT = "stagger reboot --snapshot URL --wait"
 
 
 def list_commands(concern: dict[str, Any]) -> list[str]:
@@ -190,6 +192,53 @@ class Settings(Host):
         self.await_concern("restart the agent, which")
 
 
+class EmptyCopy(Host):
+    def test_a_copy_that_a_power_cut_has_emptied_is_not_put_back(self) -> None:
+        self.agent.stop()
+        for copy in (self.kept / "config").iterdir():
+            copy.write_text("")
+        (self.home / "data/damage").write_text("wrong")
+        self.crash()
+        self.agent.start()
+        self.assertNotIn("put-back", self.await_concern("out of phase")["text"])
+
+
+class Pages(Host):
+    def make_more_settings(self) -> dict[str, str]:
+        self.pages = self.net.home / "pages"
+        self.pages.touch()
+        self.world.tool("page", f'echo "$STAGGER_NEWS_LEVEL $STAGGER_NEWS_LINE" >>{self.pages}')
+        return {"notify.command": str(self.world.tools / "page")}
+
+    def await_page(self) -> str:
+        return str(poll(self.pages.read_text, "a page is sent", patience_s=120, again_s=1))
+
+    def pause(self, expected: str) -> None:
+        self.type(f"stagger pause --force --stop --reason work --expected {expected} --wait")
+
+    def test_the_first_page_names_no_data_for_an_error_that_does_not(self) -> None:
+        (self.home / "data/damage").write_text("wrong")
+        self.crash()
+        self.assertNotIn("--snapshot", self.await_page())
+        self.await_concern(SNAPSHOT)
+
+    def test_crashes_after_a_maintenance_end_its_wait_and_are_an_incident(self) -> None:
+        self.pause("9m")
+        (self.home / "data/damage").write_text("wrong")
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual(status, FAILED, said)
+        self.await_page()
+        rows = json.loads(self.world.run(0, "stagger history --json").stdout)["rows"]
+        self.assertEqual(max(rows, key=lambda row: row["missed"])["type"], "incident")
+
+    def test_a_return_that_succeeds_prints_no_alarm(self) -> None:
+        (self.home / "slow").touch()
+        self.pause("5s")
+        self.await_page()
+        status, said = self.agent.command("unpause", "--wait")
+        self.assertEqual((status, "critical" in said), (0, False), said)
+
+
 class SettingsWithSilentRpc(Host):
     def make_more_settings(self) -> dict[str, str]:
         self.door = SwitchableProxy(self.net.urls[0])
@@ -280,6 +329,19 @@ class VersionAndData(Host):
         self.type(concern["remedy"])
         self.await_signing()
 
+    def test_a_binary_that_fails_after_it_has_worked_is_undone_before_the_data(self) -> None:
+        worked = (self.kept / "run.json").read_text()
+        self.replace_binary("if grep", f"if [ -e {self.home}/late ] || grep")
+        self.crash()
+        self.world.until(lambda: (self.kept / "run.json").read_text() != worked, "it has worked")
+        time.sleep(30)  # in which the agent takes it for the operator's own patch
+        (self.home / "late").touch()
+        self.crash()
+        commands = list_commands(self.await_concern(SNAPSHOT))
+        self.assertLess(commands.index("stagger rollback"), commands.index(SNAPSHOT))
+        self.type("stagger rollback")
+        self.await_signing()
+
     def test_a_new_binary_is_not_given_up_for_a_port_in_use(self) -> None:
         self.replace_binary("if grep", "# a good build\nif grep")
         (self.home / "taken").touch()
@@ -294,10 +356,11 @@ class VersionAndData(Host):
         (self.home / "data/damage").write_text("wrong")
         self.crash()
         concern = self.await_concern("a restart has not helped")
-        self.assertIn("--reason snapshot", " ".join(list_commands(concern)))
-        self.assertNotRegex(concern["text"], "--to|put-back")
+        self.assertEqual(list_commands(concern)[-1], SNAPSHOT)
+        self.assertNotRegex(concern["text"], "--to genesis|put-back|rollback")
         self.net.node("stop", 3)
         self.assertNotRegex(self.await_concern("keep its data")["text"], "snapshot|backup")
+        self.await_concern("stagger reboot --to NAME --file FILE", "chain-stopped")
 
     def test_a_frozen_node_keeps_its_restart_when_the_agent_restarts(self) -> None:
         frozen = self.net.pid(0)

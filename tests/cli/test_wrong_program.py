@@ -15,9 +15,11 @@ from tests.support.net import STAGGER
 DONE, FAILED = 0, 4
 
 
-def make_script(name: str = "gaia", version: str = "v2.0.0", more: str = "") -> str:
+def make_script(
+    name: str = "gaia", version: str = "v2.0.0", more: str = "", server: str = "<appd>"
+) -> str:
     """Returns a binary that answers as those of the Cosmos SDK do."""
-    lines = f"build_deps:\\n- a@v1\\nname: {name}\\nserver_name: d\\nversion: '{version}'\\n"
+    lines = f"build_deps:\\n- a@v1\\nname: {name}\\nserver_name: {server}\\nversion: '{version}'\\n"
     return f'#!/bin/sh\n{more}\n[ "$2" = --long ] && printf "{lines}" || echo "{version}"\n'
 
 
@@ -67,6 +69,11 @@ class WrongProgram(unittest.TestCase):
         ):
             with self.subTest(script):
                 self.assertEqual(self.prepare(script), DONE)
+
+    def test_builds_with_one_server_name_can_differ_in_their_name(self) -> None:
+        self.running.write_text(make_script("xion", "v1.0.0", server="xiond"))
+        self.assertEqual(self.prepare(make_script("xiond", server="xiond")), DONE)
+        self.assertEqual(self.prepare(make_script("gaia", server="gaiad")), FAILED)
 
     def test_nothing_is_asked_that_the_running_binary_does_not_print(self) -> None:
         self.running.write_text(make_script("''", ""))

@@ -50,6 +50,17 @@ static void test_work_explains_an_outage_only_within_its_time([[maybe_unused]] v
     assert_true(incident.follows_work);
 }
 
+static void test_an_outage_that_has_paged_is_one_despite_its_work([[maybe_unused]] void **state)
+{
+    facts.outage_since_ms = facts.now_ms;
+    facts.work = facts.upgrade = COVER_ON_TIME;
+    assert_int_equal(advance_by(1000), INCIDENT_IN_WORK);
+    facts.has_paged = true;
+    assert_int_equal(advance_by(1000), INCIDENT_OUTAGE);
+    facts.outage_since_ms = 0;
+    assert_int_equal(advance_by(1000), INCIDENT_NONE);
+}
+
 static void test_a_restart_has_the_time_of_one_start([[maybe_unused]] void **state)
 {
     incident_take_restart(&incident, &facts, false);
@@ -116,6 +127,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(test_only_evidence_ends_an_incident, begin_test),
         cmocka_unit_test_setup(test_work_explains_an_outage_only_within_its_time, begin_test),
+        cmocka_unit_test_setup(test_an_outage_that_has_paged_is_one_despite_its_work, begin_test),
         cmocka_unit_test_setup(test_a_restart_has_the_time_of_one_start, begin_test),
         cmocka_unit_test_setup(test_a_restart_explains_nothing_of_a_late_node, begin_test),
         cmocka_unit_test_setup(test_an_upgrade_explains_only_a_young_outage, begin_test),

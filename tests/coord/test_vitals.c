@@ -96,16 +96,18 @@ static void a_slow_start_leaves_the_run_its_whole_chance(void **)
     assert_int_equal(vitals_measure_chance_ms(&world.vitals), VITALS_NEVER);
     PLAY({MOVE_STOP, VITALS_STOPPED, OUTAGE}, {MOVE_START, VITALS_OPENING, OUTAGE},
          {MOVE_WAIT, VITALS_OPENING, OUTAGE}, {MOVE_WAIT, VITALS_OPENING, OUTAGE});
-    assert_true(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_true(vitals_measure_opening_ms(&world.vitals) < USUAL_MS);
     PLAY({MOVE_WAIT, VITALS_OPENING, OUTAGE});
-    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_false(vitals_measure_opening_ms(&world.vitals) < USUAL_MS);
     assert_true(vitals_measure_chance_ms(&world.vitals) > USUAL_MS);
     PLAY({MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
     assert_int_equal(vitals_measure_chance_ms(&world.vitals), 0);
-    /* A lost answer gives it no further chance. */
-    PLAY({MOVE_TIMEOUT, VITALS_UNANSWERED, OUTAGE}, {MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
+    /* Its chance begins once it has caught up, and a lost answer gives it no further one. */
+    PLAY({MOVE_OLD_BLOCK, VITALS_SYNCING, OUTAGE});
+    assert_int_equal(vitals_measure_chance_ms(&world.vitals), 0);
+    PLAY({MOVE_TIMEOUT, VITALS_UNANSWERED, OUTAGE}, {MOVE_NEXT_BLOCK, VITALS_FOLLOWING, OUTAGE});
     assert_int_equal(vitals_measure_chance_ms(&world.vitals), 2000);
-    assert_false(vitals_is_start_unfinished(&world.vitals, INT64_MAX));
+    assert_false(vitals_measure_opening_ms(&world.vitals) < INT64_MAX);
 }
 
 static void a_node_is_stuck_only_if_others_continue(void **)
@@ -139,13 +141,13 @@ static void a_process_that_is_found_has_only_the_rest_of_its_start(void **)
     constexpr int64_t USUAL_MS = 300000;
     find_silent_process(100000, MOVE_TIMEOUT);
     assert_int_equal(world.vitals.run.stage, VITALS_UNANSWERED);
-    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_false(vitals_measure_opening_ms(&world.vitals) < USUAL_MS);
 
     find_silent_process(100000, MOVE_CLOSED_PORT);
     assert_false(vitals_is_starting(&world.vitals));
-    assert_true(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_true(vitals_measure_opening_ms(&world.vitals) < USUAL_MS);
     find_silent_process(USUAL_MS, MOVE_CLOSED_PORT);
-    assert_false(vitals_is_start_unfinished(&world.vitals, USUAL_MS));
+    assert_false(vitals_measure_opening_ms(&world.vitals) < USUAL_MS);
 
     find_silent_process(50000, MOVE_TIMEOUT);
     assert_true(vitals_is_starting(&world.vitals));

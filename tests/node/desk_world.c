@@ -223,6 +223,11 @@ void upgrade_add_checksums(const struct agent *a, const struct upgrade_report *r
     (void)a, (void)report, (void)object;
 }
 
+bool upgrade_look_for_image(struct agent *)
+{
+    return false;
+}
+
 void upgrade_note_restart_stop(struct agent *a)
 {
     (void)a;

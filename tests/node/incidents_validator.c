@@ -449,7 +449,7 @@ const struct night nights_of_validator[] = {
      .says = {"40 blocks behind", "signs again when it has caught up"}},
     {"the node is on a fork", .begins = put_node_on_fork, .ends = take_node_off_fork,
      .whose = PROBLEM_OF_VALIDATOR, .kind = MESSAGE_NODE, .level = MESSAGE_CRITICAL,
-     .says = {"fork", "restore the node from a snapshot"}},
+     .says = {"fork", "load a snapshot"}},
     {"only this node has stopped", .begins = cut_node_off_from_blocks,
      .ends = let_blocks_reach_node, .whose = PROBLEM_OF_VALIDATOR, .kind = MESSAGE_NODE,
      .level = MESSAGE_CRITICAL, .says = {"only this node has stopped"}, .remedy = "stagger reboot",

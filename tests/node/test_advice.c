@@ -78,15 +78,15 @@ static void a_node_on_a_fork_keeps_its_data_in_a_halt(void **)
     assert_true(is_advised("keep its data"));
 }
 
-static void a_node_without_peers_keeps_its_data(void **)
+static void a_node_without_an_error_keeps_its_data_with_or_without_peers(void **)
 {
     night.cut_off = true;
     night_advance(2 * MINUTE_MS);
-    tell_peer_count(night.agent, 3);
-    assert_true(is_advised("snapshot"));
-    tell_peer_count(night.agent, 0);
-    assert_false(is_advised("snapshot"));
-    assert_true(is_advised("sentries"));
+    for (uint32_t peers = 0; peers <= 3; peers += 3) {
+        tell_peer_count(night.agent, peers);
+        assert_false(is_advised("snapshot"));
+        assert_true(is_advised("sentries"));
+    }
 }
 
 /* Writes a file below the home, and gives it this Unix time. */
@@ -153,6 +153,13 @@ static void no_file_is_put_back_if_its_signer_is_not_known(void **)
     assert_false(is_put_back(REMOTE FILLER, "# " REMOTE FILLER, REMOTE));
 }
 
+static void the_operators_check_for_a_second_signer_stays(void **)
+{
+    const char *const present = "[consensus]\ndouble_sign_check_height = 10\n";
+    assert_true(
+        is_put_back("[consensus]\ndouble_sign_check_height = 0\n" FILLER, present, present));
+}
+
 static void a_maintenance_is_not_to_be_ended_while_the_key_signs_elsewhere(void **)
 {
     struct guard_key *key = &night.agent->guard.key;
@@ -196,9 +203,10 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin_test, end_test)
     const struct CMUnitTest tests[] = {
         TEST(a_node_on_a_fork_keeps_its_data_in_a_halt),
-        TEST(a_node_without_peers_keeps_its_data),
+        TEST(a_node_without_an_error_keeps_its_data_with_or_without_peers),
         TEST(the_wal_of_an_earlier_restore_does_not_return_with_a_remote_signer),
         cmocka_unit_test(no_file_is_put_back_if_its_signer_is_not_known),
+        cmocka_unit_test(the_operators_check_for_a_second_signer_stays),
         TEST(a_maintenance_is_not_to_be_ended_while_the_key_signs_elsewhere),
         TEST(other_nodes_are_not_asked_for_while_they_are_set),
         TEST(work_explains_no_absence_during_an_incident),

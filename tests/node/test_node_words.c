@@ -143,7 +143,7 @@ static void the_best_line_explains_an_exit(void **state)
         {"Error: no such table\nError: exit status 1\nnode.service: Failed with result 'x'.\n"
          "Started node.service - A node.\n",
          "Error: no such table", ERROR_UNKNOWN},
-        {"ERR too many open files\npanic: closed\n", "too many open files", ERROR_HOST_LACKS},
+        {"ERR too many open files\npanic: closed\n", "panic: closed", ERROR_UNKNOWN},
         {"ERR too many open files\nINF committed state height=7\npanic: nil map\n",
          "panic: nil map", ERROR_UNKNOWN},
         {"ERR Error while pruning err=\"version does not exist\"\npanic: nil map\n",

@@ -96,5 +96,5 @@ def test_each_error_is_quoted_and_the_advice_leads_out(host):
     host.shell(f"echo torn > {HOME}/config/node_key.json; systemctl restart simd")
     concern = await_quote(host, "invalid character")
     commands = " ".join(list_commands(concern))
-    assert "journalctl" in commands and "--reason snapshot" in commands
-    assert "upgrade prepare" not in commands and "--to" not in commands
+    assert "journalctl" in commands and "--snapshot URL" in commands
+    assert "upgrade prepare" not in commands and "--to" not in commands.replace("--to NAME", "")

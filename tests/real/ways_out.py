@@ -14,6 +14,7 @@ import shlex
 import shutil
 import signal
 import sys
+import tarfile
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -36,6 +37,7 @@ JAIL_WINDOW, JAIL_S = 30, 10
 START_S = 60  # for which a process that a new agent finds can be starting
 SECRET = "a-password-of-the-operator"
 UPGRADE = "v2"
+NOT_HIS_CASE = ("or ", "if its latest patch", "if the operators agree")  # how such steps begin
 
 
 class FourValidators(ScenarioNet):
@@ -58,13 +60,14 @@ def is_calm(status: Json) -> bool:
 class Accidents:
     def __init__(self, net: FourValidators) -> None:
         self.net, self.operator = net, Operator(net)
-        self.home, self.snapshot = self.operator.home, net.home / "snapshot"
+        self.home, self.snapshot = self.operator.home, net.home / "snapshot.tar"
         self.conf = net.home / "agent.conf"
 
     def set_up(self) -> None:
         net, operator = self.net, self.operator
         net.hurry_to_first_draw()
-        shutil.copytree(net.home_of(OTHERS[-1]) / "data", self.snapshot)
+        with tarfile.open(self.snapshot, "w") as archive:
+            archive.add(net.home_of(OTHERS[-1]) / "data", "data")
         set_values(self.home / "config/config.toml", {("tx_index", "psql-conn"): f'"{SECRET}"'})
         for number in range(net.count):
             net.start_node(number, wait=False)
@@ -118,13 +121,6 @@ class Accidents:
         shutil.copy(binary, current.with_suffix(".new"))
         current.with_suffix(".new").rename(current)
         os.kill(node, signal.SIGTERM)
-
-    def load_snapshot(self) -> None:
-        state = self.home / "data/priv_validator_state.json"
-        own = state.read_text()
-        shutil.rmtree(self.home / "data")
-        shutil.copytree(self.snapshot, self.home / "data")
-        state.write_text(own)
 
     # --- the operator ---
 
@@ -186,12 +182,12 @@ class Accidents:
         """Takes the steps in their order, and returns the commands that he has typed. He leaves out
         an alternative to a step that he has taken, and a last resort that he does not need."""
         typed: list[str] = []
-        is_spared = False
+        values = {"URL": self.snapshot, **values}
         for step in concern["steps"]:
             text, command = step.get("text", ""), step.get("command", "")
-            if text.startswith("if nothing else helps"):
-                is_spared = self.follows_chain()
-            if text.startswith("or ") or (is_spared and re.search("pause", command)):
+            if text.startswith(NOT_HIS_CASE):
+                continue
+            if text.startswith("if nothing else helps") and self.follows_chain():
                 continue
             if "restart the agent" in text and not command:
                 self.restart_agent()
@@ -205,8 +201,6 @@ class Accidents:
                 differs = (1,) if command.startswith("diff") else (0,)
                 self.operator.type(line, "y\n", differs)
                 typed.append(command)
-            if "replace its data" in text:
-                self.load_snapshot()
         self.expect_signing()
         return typed
 
@@ -218,10 +212,10 @@ class Accidents:
         assert any(edit in kept.read_text() for kept in self.home.glob(f"config/{name}.~*"))
 
     def replace_data(self) -> None:
-        concern = self.await_advice("--reason snapshot")
+        concern = self.await_advice("--snapshot URL")
         while "a restart has not helped" not in concern["why"] or "only if" in concern["text"]:
             self.net.wait_blocks(2)
-            concern = self.await_advice("--reason snapshot")
+            concern = self.await_advice("--snapshot URL")
         assert not any("--to" in command for command in self.follow(concern))
 
     # --- the accidents ---
@@ -281,7 +275,7 @@ class Accidents:
         would fail, and keep the pause from beginning."""
         self.replace_binary(self.net.make_version("different", breaking=True))
         typed = self.follow(self.await_advice(r"--name genesis --file /", "Hash"))
-        assert not any("reboot" in command for command in typed)
+        assert not any("reboot" in command for command in typed)  # so no snapshot either
 
     def lost_wal(self) -> None:
         """The key prevotes while no one hears it, and a restore then replaces the WAL."""

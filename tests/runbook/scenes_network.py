@@ -28,7 +28,7 @@ def cut_off(world: World) -> Acts:
     world.agents[0].write(chain__node=hide_peers(world), chain__others=None)
     world.ready(0)
     world.by_hand(0, "v0.4.13-stops-after-20")
-    return {"check its peers and its disk|restart it": lambda: world.take_back(0)}
+    return {"sentries or other peers|restart it": lambda: world.take_back(0)}
 
 
 @scene("node-stuck", "node-lags")

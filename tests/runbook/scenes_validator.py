@@ -255,7 +255,7 @@ def fork(world: World) -> Acts:
         net.node("start", 0)
         door.leads_to(net.urls[0])
 
-    return {"restore the node from a snapshot": restore}
+    return {"load a snapshot": restore}
 
 
 @scene("other-chain")
