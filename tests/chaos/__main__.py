@@ -266,7 +266,7 @@ class Printer:
                 print("    shrunk to:", *story.describe().splitlines(), sep="\n        ")
                 print(f"    {self.format_command('--story', story.to_json())}")
                 print(
-                    f"    once it is mended, name it and add it to {STORIES_FILE.name}:\n"
+                    f"    once it is fixed, name it and add it to {STORIES_FILE.name}:\n"
                     f"    {format_line('NAME', story)}",
                     flush=True,
                 )

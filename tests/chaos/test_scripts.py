@@ -7,8 +7,8 @@ from tests.support.scripts import run_script
 PLAY = "tests.chaos --build {build} --no-shrink "
 
 SCRIPTS = {
-    "chaos_few": PLAY + "--seeds 1,2,3,4",
-    "chaos_twice": PLAY + "--seeds 1,2 --twice",
+    "chaos_few": PLAY + "--seeds 1,137,249,295",
+    "chaos_twice": PLAY + "--seeds 137,249 --twice",
     "chaos_network": PLAY + "--seeds 10,20",
     "chaos_stored": PLAY + "--stored --resume",
     "chaos_quiet": "tests.chaos --build {build} --calm sentry-kira --no-shrink",

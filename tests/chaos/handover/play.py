@@ -6,6 +6,7 @@ from ..machine.clock import now
 from ..step_table import find_kind
 from ..story import OLD_UNITS, Story
 from .host import HandOverHost
+from .steps import SIGNATURE_S, type_option
 
 
 def is_hand_over(story: Story) -> bool:
@@ -23,3 +24,7 @@ async def tell_hand_over_story(story: Story, host: HandOverHost) -> None:
         }
         host.recorder.log("story", f"step: {step['do']} {arguments}")
         await find_kind(step).run(host, **arguments)
+    if not host.history.handovers:  # the steps were all accidents
+        await host.wait_for_signature(SIGNATURE_S)
+        await asyncio.sleep(SIGNATURE_S)
+        await type_option(host, "--start", "done")
