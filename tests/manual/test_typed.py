@@ -90,6 +90,7 @@ NOT_TYPED = {
     "it needs the operator's own node, keys or addresses": [
         "stagger setup",
         "stagger gossip-key",
+        "stagger reboot --snapshot https://",
         "BINARY tx slashing unjail",
     ],
     "tests/real/boots.py types it with the names that status prints": [
