@@ -1,9 +1,11 @@
 """Checks that the file `peers` in a home decides whom a devnet's node reaches (sim/devnet/peers.h),
-and that the chain notes its sets.
+that `pace` decides how fast it catches up (sim/devnet/node/pace.h), that the chain signs for
+followers (sim/devnet/followers.h), and that it notes its sets.
 
 pytest tests/devnet/test_devnet_peers.py
 """
 
+import time
 import unittest
 
 from tests.devnet.upgrade import Homes
@@ -75,3 +77,56 @@ class Peers(unittest.TestCase):
             self.assertEqual(
                 (name, first, sorted(members)), ("0" * 64, "1", sorted(map(net.address, range(4))))
             )
+
+
+class Pace(unittest.TestCase):
+    def test_a_node_catches_up_from_its_data_and_votes_only_then(self) -> None:
+        """The chain halts meanwhile, so that the end does not depend on the machine's speed."""
+        seen: list[tuple[int, bool]] = []
+
+        def is_level() -> bool:
+            about = net.call(0, "status")["sync_info"]
+            seen.append((int(about["latest_block_height"]), about["catching_up"]))
+            return not about["catching_up"]
+
+        with Homes() as net:
+            for node in (1, 2, 3):
+                net.start_node(node)
+            net.wait_for_blocks(1, 2, 3, blocks=12)
+            net.stop_nodes(3)
+            head = net.height(1)
+            (net.dir / "node/0/pace").write_text("2 2\n")
+            began = time.monotonic()
+            net.start_node(0)
+            poll(lambda: net.answers(0), "it answers")
+            poll(is_level, "it has caught up")
+            self.assertGreater(time.monotonic() - began, (head - 4) / 2)
+            self.assertTrue(all(is_catching_up for height, is_catching_up in seen if height < head))
+            poll(lambda: count_votes(net, 0), "it signs")
+            self.assertGreater(min(list_voted_heights(net, 0)), head)
+
+
+class Followers(unittest.TestCase):
+    def test_followers_sign_only_with_their_leader_and_while_they_are_listed(self) -> None:
+        with Homes() as net:
+            followers = net.dir / "chain/followers"
+            net.hand("chain", "stop")
+            followers.write_text("1 2 3")
+            net.hand("chain", "start")
+            net.start_node(0)
+            net.start_node(1)
+            net.wait_for_blocks(0, 1)
+            self.assertEqual(len(list_peers(net, 0)), 3)
+            followers.write_text("1 2")
+            net.next_blocks(3, 0)
+            self.assertEqual(len(list_peers(net, 0)), 2)
+            followers.write_text("1 2 3")
+            net.stop_nodes(1)
+            self.assertEqual(list_peers(net, 0), [])
+            poll(
+                lambda: net.call(0, "consensus_state")["round_state"]["height/round/step"].endswith(
+                    "/4"
+                ),
+                "the chain waits for prevotes",
+            )
+            net.assert_no_blocks(0)

@@ -2,7 +2,8 @@
  * story's namespace.
  *
  * All processes of a story share one processor. If the driver finds every thread asleep and was not
- * interrupted while it checked, nothing is in flight between them. */
+ * interrupted while it checked, nothing is in flight between them. Most threads have a bell that
+ * tells it so (clock.h); for the others it looks into /proc. */
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -39,7 +40,6 @@ struct thread {
     int id, stat_file, wchan_file, syscall_file;
     int bell_file, bell_serial; /* a copy of that in its struct clock_bell; -1: none */
     bool has_rung_in_vain;      /* since its latest turn */
-    uint32_t slept_at_nudges;   /* their count when /proc last showed it asleep */
 };
 
 static struct clock_shared *shared;
@@ -50,9 +50,10 @@ static uint64_t checks, rung_in_check[CLOCK_THREADS_MAX];
 static struct pollfd terminals[TERMINALS_MAX];
 static nfds_t terminal_count;
 static uint64_t draws;
-static long interruptions;   /* of the driver, before the latest check */
-static bool is_one_runnable; /* a thread was woken or seen to run since then */
-static uint32_t rests_seen;  /* before the latest check */
+static long interruptions;      /* of the driver, before the latest check */
+static bool is_one_runnable;    /* a thread was woken or seen to run since then */
+static uint32_t rests_seen;     /* before the latest check */
+static uint32_t settled_nudges; /* their count when all threads last waited */
 static int64_t patience_ns, lag_ns, doze_from_ns = CLOCK_NEVER, doze_grid_ns;
 
 int driver_open(int64_t now_ns, int64_t real_patience_ns, int64_t grid_ns, int devnet_slowness);
@@ -309,7 +310,7 @@ static bool is_resting(const struct thread *thread)
 {
     const struct clock_bell *bell = &shared->bells[thread->id];
     if (bell->awaits_nudge)
-        return thread->slept_at_nudges == shared->nudges;
+        return shared->nudges == settled_nudges;
     bool can_be_heard = bell->is_waiting && (bell->file < 0 || thread->bell_file >= 0);
     return shared->is_ready[thread->id] || (can_be_heard && !is_ringing(thread));
 }
@@ -360,7 +361,6 @@ static bool are_threads_asleep(bool trusts_bells)
             return false;
         } else {
             threads[i].has_rung_in_vain |= trusts_bells && is_ringing(&threads[i]);
-            threads[i].slept_at_nudges = shared->nudges;
         }
     }
     return true;
@@ -387,6 +387,7 @@ static bool all_threads_wait(bool can_trust_bells, int tries)
     if (!are_threads_asleep(trusts_bells) || count_interruptions() != interruptions)
         return false;
     settled_id = last_id;
+    settled_nudges = shared->nudges;
     return true;
 }
 
