@@ -10,7 +10,7 @@ static bool blames_binary(enum error_cause cause)
     return cause >= ERROR_NO_HANDLER && cause <= ERROR_TOO_EARLY;
 }
 
-/* A kill is not among these, since a version can need more memory than the one before it. */
+/* A kill is not among these, since a version can need more memory than the previous one. */
 static bool is_of_host(enum error_cause cause)
 {
     return cause == ERROR_HOST_LACKS || cause == ERROR_SIGNER_AWAY;

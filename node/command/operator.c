@@ -132,7 +132,7 @@ static const struct command_option options[] = {
      offsetof(struct wishes, until_boot), .only = PAUSE},
     {"wait", NULL, "wait until it is done, and show each step; exit status 4 if it fails",
      offsetof(struct wishes, wait), .only = PAUSE | UNPAUSE | REBOOT | ROLLBACK},
-    {"force", NULL, "pause now, without a permit; refused while the chain needs this validator because others are down, but a validator that it always needs halts it",
+    {"force", NULL, "pause now, without a permit; refused while the chain needs this validator because others are down. If the chain always needs it, the pause halts the chain",
      offsetof(struct wishes, force), .only = PAUSE},
     {"force", NULL,
      "give your word that no spare signs: start the node although no witness shows that, even if "
