@@ -57,7 +57,7 @@ static const char *describe_step(const struct agent *agent, const struct agent_w
         return "waiting, since packages are being installed";
     if (guard_signs_elsewhere(agent) || group_delays_stop(agent) || agent->node.lapsed_ms > 0)
         return status->sentence;
-    if (guard_awaits_witness(agent))
+    if (guard_awaits_witness(agent) && guard_explain_missing_evidence(agent))
         return "waiting for a witness";
     if (is_driven && step != STEP_NONE)
         return describe_driver_step(agent, step, text);
