@@ -184,6 +184,10 @@ class Fetch(unittest.TestCase):
             {"binaries": {"any": f"{server.url}{path}?checksum=sha256:{sha256(content)}{words}"}}
         )
 
+    def list_drafts(self):
+        """Returns the tree's hidden files, apart from the note of a refused download."""
+        return [p.name for p in self.tree.glob(".*") if p.name != ".stagger-refused"]
+
     def comes(self, info, *more, **environment):
         """Asserts that preparing from this info installs the binary, and leaves no draft."""
         status, said = self.prepare(info, *more, **environment)
@@ -191,9 +195,7 @@ class Fetch(unittest.TestCase):
         self.assertIn(f"{self.program} is in place", said)
         self.assertEqual(self.program.read_bytes(), PROGRAM)
         self.assertEqual(self.program.stat().st_mode & 0o777, 0o755)
-        self.assertEqual(
-            [p.name for p in self.tree.iterdir() if p.name.startswith(".")], [], "a draft is left"
-        )
+        self.assertEqual(self.list_drafts(), [])
 
     def refused(self, info, *words, status=4, **environment):
         """Asserts that preparing from this info fails with one line that contains all `words`, and
@@ -204,9 +206,7 @@ class Fetch(unittest.TestCase):
         for word in words:
             self.assertIn(word, said)
         self.assertFalse((self.tree / "upgrades/v2").exists(), "something is left")
-        self.assertEqual(
-            [p.name for p in self.tree.iterdir() if p.name.startswith(".")], [], "a draft is left"
-        )
+        self.assertEqual(self.list_drafts(), [])
 
     def test_every_form_of_a_program(self):
         forms = {
@@ -424,6 +424,20 @@ class Fetch(unittest.TestCase):
             self.refused(json.dumps({"binaries": {"linux/none": server.url}}), "nor any")
             self.assertEqual(list((self.tree / "genesis/bin").iterdir()), [])
             self.assertFalse(Path(f"{outside}-2").exists())
+
+    def test_a_refused_download_that_is_brought_by_hand_needs_force(self):
+        wrong, ours = b"#!/bin/sh\necho 1.6.1\n", self.home.parent / "noded-ours"
+        with Server({"/noded": wrong}) as server:
+            self.refused(self.info(server, "/noded", PROGRAM), sha256(wrong))
+        ours.write_bytes(wrong)
+        status, said = self.bring("--file", str(ours))
+        self.assertEqual((status, self.program.exists()), (4, False), said)
+        self.assertIn(sha256(PROGRAM), said)
+        status, said = self.bring("--file", str(ours), "--force")
+        self.assertEqual((status, self.program.read_bytes()), (0, wrong), said)
+        ours.write_bytes(PROGRAM)
+        status, said = self.bring("--file", str(ours))
+        self.assertEqual((status, self.program.read_bytes()), (0, PROGRAM), said)
 
     def test_what_the_operator_brings_takes_the_place(self):
         ours, other = self.home.parent / "noded-ours", b"#!/bin/sh\necho 1.6.1\n"
