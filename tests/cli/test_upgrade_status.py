@@ -88,6 +88,7 @@ class Status(unittest.TestCase):
                 "carl (you) yes v1 none given ready; not checked: sentries",
                 'it reports "panic: no"',
                 "and 20 validators that are well; --json lists all",
+                "running v1: 20",
                 "! needs a call",
             ],
         )
