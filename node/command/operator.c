@@ -197,7 +197,7 @@ static bool is_part_of_return(const json_t *problem)
     static const char *const codes[] = {
         "node-starting",     "node-in-repair",     "node-silent",      "sync-unproven",
         "signature-awaited", "turn-overdue",       "follower-overdue", "not-signing",
-        "signing-unproven",  "maintenance-overdue"};
+        "signing-unproven",  "misses-most",        "maintenance-overdue"};
     for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
         if (events_has_text(problem, "code", codes[i]))
             return true;
