@@ -28,6 +28,8 @@ TRIES = 2
 ASK_ABOUT_SKIP = "have skipped"
 DAMAGED = "manifest corrupted"
 STEP_FOR_UNSEEN_CHAIN = re.compile(r"; only if the chain still makes blocks[^;]*")
+# A step that is not his case, with its command. No scene has a patch or a further release.
+STEP_FOR_OTHER_CASE = re.compile(r"; if (its latest patch|the operators agree)[^;]*; `[^`]*`")
 Deed = Callable[["Operator", re.Match[str]], Awaitable[None]]
 
 
@@ -44,7 +46,7 @@ def find_advice(status: dict[str, Any] | None) -> str:
         parts += [step.get("text"), "command" in step and f"`{step['command']}`"]
     parts.append(concern.get("risk"))
     parts += [name for group in concern.get("names", []) for name in group["list"]]
-    return "; ".join(filter(None, parts))
+    return STEP_FOR_OTHER_CASE.sub("", "; ".join(filter(None, parts)))
 
 
 class Operator:
@@ -212,7 +214,7 @@ class Operator:
 
 
 DEEDS: dict[str, Deed] = {
-    r"`(?:sudo )?(stagger (?!upgrade trust|backup restore)[^`]+)`": Operator.type_quoted,
+    r"`(?:sudo )?(stagger (?!upgrade trust|backup restore|reboot --snap)[^`]+)`": Operator.type_quoted,
     r"`(--unsafe-skip-upgrades \d+)`": Operator.add_option,
     r"`ln -sfn [^`]+`": Operator.link_first_version,
     r"if the error is about a setting": Operator.correct_setting,
