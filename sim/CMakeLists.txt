@@ -78,6 +78,7 @@ add_library(stagger_sim STATIC
     devnet/genesis.c
     devnet/genesis_read.c
     devnet/hand.c
+    devnet/heights.c
     devnet/home.c
     devnet/jail.c
     devnet/keys.c
@@ -86,7 +87,6 @@ add_library(stagger_sim STATIC
     devnet/node/export.c
     devnet/node/fault.c
     devnet/node/halt.c
-    devnet/node/heights.c
     devnet/node/http.c
     devnet/node/ledger.c
     devnet/node/log.c

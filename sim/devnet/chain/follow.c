@@ -1,7 +1,7 @@
 /* Plays the validators that follow a leader (devnet/followers.h). */
 #include "sim/devnet/block.h"
 #include "sim/devnet/chain/internal.h"
-#include "sim/devnet/node/heights.h"
+#include "sim/devnet/heights.h"
 
 /* Gives each follower the place of its leader, and empties that of one which has left. */
 static void copy_places(struct chain *c, const struct devnet_followers *followers)

@@ -7,8 +7,8 @@
 #include "proto/base/encoding.h"
 #include "sim/devnet/block.h"
 #include "sim/devnet/followers.h"
+#include "sim/devnet/heights.h"
 #include "sim/devnet/node/unexported.h"
-#include "sim/devnet/node/heights.h"
 #include "sim/devnet/node/rpc_internal.h"
 
 /* The connection_status of /net_info, in which nothing flows. */

@@ -1,5 +1,5 @@
 /* Reads and writes the file in which a devnet's nodes publish their heights. */
-#include "sim/devnet/node/heights.h"
+#include "sim/devnet/heights.h"
 
 #include <fcntl.h>
 #include <inttypes.h>

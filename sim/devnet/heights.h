@@ -4,8 +4,8 @@
  * process id and the height. A node that is stuck still reads it, because real peers keep talking
  * to such a node.
  */
-#ifndef STAGGER_SIM_DEVNET_NODE_HEIGHTS_H
-#define STAGGER_SIM_DEVNET_NODE_HEIGHTS_H
+#ifndef STAGGER_SIM_DEVNET_HEIGHTS_H
+#define STAGGER_SIM_DEVNET_HEIGHTS_H
 
 #include "sim/devnet/dir.h"
 
