@@ -1,7 +1,7 @@
 """A real node of Cosmos SDK 0.50 is frozen for 35 seconds in every 43, as on a host that swaps. No
-single stall lasts long enough for an alert. Its agent pages within three minutes, and not for each
-stall: only stalls with no signature between them are an outage with a page of its own. Two agents
-watch the node: one with chain.others, and one without.
+single stall lasts long enough for an alert. Its agent opens one page about the missed blocks within
+three minutes, and ends it once. Two stalls with no answer between them are an outage, with a page of
+its own. Two agents watch the node: one with chain.others, and one without.
 
     pytest -s tests/real/test_stalls.py
 """
@@ -10,7 +10,7 @@ import os
 import signal
 import time
 import unittest
-from typing import Any
+from typing import Any, NamedTuple
 
 import pytest
 
@@ -25,6 +25,13 @@ PAGE_S = 180
 END_S = 300  # a window of two minutes, and a node that has to catch up
 
 
+class Message(NamedTuple):
+    sent_at: int
+    state: str  # with its level
+    kind: str
+    line: str
+
+
 class StallNet(OpenNet):
     peer_name = "simd-0.50"
 
@@ -36,19 +43,14 @@ class StallNet(OpenNet):
         state["slashing"]["params"]["signed_blocks_window"] = "10000"
 
 
-def read_messages(agent: Agent) -> list[tuple[int, str, str]]:
-    """Returns the time, the level and state, and the line of each message that was sent."""
-    rows = (row.split("|", 2) for row in (agent.place / "pages").read_text().splitlines())
-    return [(int(at), what, line) for at, what, line in rows]
-
-
-def count_messages(agent: Agent, wanted: str) -> int:
-    return sum(what == wanted for _, what, _ in read_messages(agent))
+def read_messages(agent: Agent) -> list[Message]:
+    rows = (row.split("|", 3) for row in (agent.place / "pages").read_text().splitlines())
+    return [Message(int(at), *rest) for at, *rest in rows]
 
 
 def have_pages_ended(agent: Agent) -> bool:
-    is_ok = agent.status()["verdict"]["word"] == "OK"
-    return is_ok and count_messages(agent, "info over") >= count_messages(agent, "critical begins")
+    latest = {one.kind: one.state for one in read_messages(agent)}
+    return agent.status()["verdict"]["word"] == "OK" and set(latest.values()) == {"info over"}
 
 
 class Stalls(unittest.TestCase):
@@ -61,14 +63,14 @@ class Stalls(unittest.TestCase):
         pager = agent.place / "pager"
         pager.write_text(
             '#!/bin/sh\necho "$(date +%s)|$STAGGER_NEWS_LEVEL $STAGGER_NEWS_STATE|'
-            f'$STAGGER_NEWS_LINE" >>{agent.place}/pages\n'
+            f'$STAGGER_NEWS_KIND|$STAGGER_NEWS_LINE" >>{agent.place}/pages\n'
         )
         pager.chmod(0o700)
         agent.write(notify__command=pager)
         agent.start().until(lambda status: status.get("signing"), "it signs")
         return agent
 
-    def test_a_node_that_keeps_stalling_pages_but_not_each_time(self) -> None:
+    def test_a_node_that_keeps_stalling_pages_once(self) -> None:
         net = self.enterContext(
             StallNet("cosmos", 4, "--block-time", "2s", "--timeout-propose", "2s")
         )
@@ -89,14 +91,15 @@ class Stalls(unittest.TestCase):
             try:
                 agent.asked(lambda one=agent: have_pages_ended(one), "the ends are sent", END_S)
             finally:
-                for at, what, line in read_messages(agent):
-                    print(f"  {name}, after {at - began_at:.0f} s: {what}: {line}", flush=True)
+                for at, state, _, line in read_messages(agent):
+                    print(f"  {name}, after {at - began_at:.0f} s: {state}: {line}", flush=True)
         for agent in agents.values():
-            messages = read_messages(agent)
-            self.assertEqual((messages[0][1], messages[-1][1]), ("critical begins", "info over"))
-            self.assertLess(count_messages(agent, "critical begins"), STALLS)
-            self.assertLessEqual(messages[0][0] - began_at, PAGE_S)
-            self.assertGreater(messages[-1][0], ended_at)
+            first, *updates, end = (one for one in read_messages(agent) if one.kind == "signing")
+            self.assertEqual(first.state, "critical begins")
+            # The open page is sent again when the missed blocks come nearer to jail.
+            self.assertIn([one.state for one in updates], ([], [first.state]))
+            self.assertLessEqual(first.sent_at - began_at, PAGE_S)
+            self.assertGreater(end.sent_at, ended_at)
 
 
 pytestmark = pytest.mark.own_process
