@@ -286,6 +286,7 @@ class History:
     refuses_backups: bool = False
     has_other_rpcs: bool = False  # that can be relied on
     has_ailing_witness: bool = False  # which works outside of `stale_sources`, until an upgrade
+    has_remote_signer: bool = False
     hides_signing: bool = False  # a remote signer has the signing state, or the chain rests
     has_word: bool = False  # chain.others is `none`
     lacks_witness: bool = False  # the node has a key file, and neither chain.others nor a group

@@ -336,7 +336,8 @@ class Host:
         )
         history.has_other_rpcs = self.drawn["others"] == "yes"
         history.has_ailing_witness = self.source is not None
-        history.hides_signing = self.drawn["remote_signer"] != "no" or self.network.chain.is_idle
+        history.has_remote_signer = self.drawn["remote_signer"] != "no"
+        history.hides_signing = history.has_remote_signer or self.network.chain.is_idle
         history.has_word = self.drawn["others"] == "none"
         witnessing = (self.drawn["others"], self.drawn["group"], self.drawn["remote_signer"])
         history.lacks_witness = witnessing == ("no", "none", "no")

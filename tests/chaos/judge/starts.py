@@ -50,7 +50,9 @@ def find_watched_state(history: History, since: float, until: float) -> SigningS
 
 def check_state_rises(history: History) -> Violations:
     """The agent has seen at least the state at its own first start, at each start of the node that
-    it has made, and what it has watched in between."""
+    it has made, and what it has watched in between. A remote signer keeps the state itself."""
+    if history.has_remote_signer:
+        return
     seen, seen_at = history.runs[0].signing_state, 0.0
     for run in list_own_starts(history):
         seen = max(seen, find_watched_state(history, seen_at, run.at))
