@@ -40,7 +40,7 @@ uint64_t spread_compute_lot(struct digest *digest, uint64_t plan,
     return lot;
 }
 
-/* Returns the result with which a report stands in the order, or SPREAD_UNTRIED.
+/* Returns the result that gives a report its place in the order, or SPREAD_UNTRIED.
  *
  * A silent agent that has not begun will listen again before it does, whereas a version on trial
  * runs without its agent. A failure that has cost a validator its place holds nothing, so the others

@@ -89,7 +89,7 @@ static json_t *identify_look(const json_t *row, bool has_upgrade)
                         cells.text[CONSENT], cells.text[READINESS], in_text(row, "failure"));
 }
 
-/* Returns the first `count` rows as a new array, in which one row stands for most of many equal
+/* Returns the first `count` rows as a new array, in which one row replaces most of many equal
  * ones. */
 static json_t *fold_equal_rows(const json_t *rows, size_t count, bool has_upgrade)
 {

@@ -163,6 +163,21 @@ static bool was_switch_passed_over(const struct agent *agent)
             history_is_version_obsolete(agent_dir(agent), plan->name, &since));
 }
 
+/* Returns whether a validator that the current plan has just paused is about to install its rolling
+ * version. It stays out while its agent listens, since it then needs no permit. */
+static bool is_about_to_install(const struct agent *agent)
+{
+    const struct query_plan *plan = &chain_facts(agent->chain)->current;
+    const enum spread_answer answer = agent->upgrade->rolling.wait.answer;
+    const char *needs;
+    if (upgrade_now(agent).ms >= chain_upgrade_time(plan).ms + 2 * SPREAD_LISTEN_MS)
+        return false;
+    if (answer == SPREAD_HOLDS || answer == SPREAD_AWAITS_FIRST)
+        return false;
+    return rolling_is_pending(agent) && rolling_is_allowed(agent) &&
+           rolling_is_ready(agent, &needs);
+}
+
 void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -181,7 +196,7 @@ void upgrade_explain_pause(const struct agent *agent, struct coord_self *own)
     own->by_upgrade = paused && (known || back) && facts->unvoted > 0 &&
                       facts->unvoted == (back ? failed : facts->current.proposal);
     /* After a rolling plan the old version still follows the chain, and after a halt none does. */
-    own->upgraded = paused && (back || known);
+    own->upgraded = paused && (back || (known && !is_about_to_install(agent)));
 }
 
 /* Returns the latest height at which the chain might have reported its plan. Not every node says

@@ -186,6 +186,16 @@ class BadRelease(RollingNetwork):
         self.wait_for(lambda status: status["signing"] and status["state"] == "DONE", unvoted)
         self.assertFalse((unvoted.place / "tried").exists())
 
+    def test_a_validator_that_the_chain_has_paused_tries_it_first_and_returns(self) -> None:
+        self.spoil(self.agents)
+        self.start_agents("ask")
+        unvoted = self.agents.pop()
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=300)
+        self.confirm([unvoted])
+        self.wait_for_failures([unvoted])
+        self.wait_for(lambda status: status["signing"] and status["in_set"], unvoted)
+        self.assertFalse(self.has_version(unvoted))
+
     def test_rollbacks_of_operators_hold_it_and_a_proposal_is_not_hidden(self) -> None:
         self.start_agents("ask")
         self.assertEqual([row["running"] for row in self.wait_for_rows("in the set", 5)], [OLD] * 5)

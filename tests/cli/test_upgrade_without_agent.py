@@ -412,7 +412,7 @@ class Paused(unittest.TestCase):
                     "runtime.driver": "command",
                     "command.stop": node["stop"],
                     "command.start": node["start"],
-                    "command.reinit": "true",
+                    "command.reinit": f"touch {net.dir}/installed",
                     "command.restore": "true",
                     "limits.window_margin": "1s",
                 },
@@ -441,8 +441,8 @@ class Paused(unittest.TestCase):
             )
             self.assertEqual(status, 0, said + trouble)
         agent.until(
-            lambda status: (status["why"] or {}).get("code") == "by-upgrade",
-            "the chain has paused it",
+            lambda status: status["state"] == "DONE" and status["signing"],
+            "it has returned from the chain's pause with the old version",
         )
         agent.until(
             lambda status: status["upgrade"] and status["upgrade"]["asks"],
@@ -450,5 +450,6 @@ class Paused(unittest.TestCase):
         )
         status, said = agent.command("upgrade", "go")
         self.assertEqual(status, 0, said)
+        agent.until(lambda _: (net.dir / "installed").exists(), "it has installed it in a turn")
         agent.until(lambda status: status["state"] == "DONE" and status["signing"], "it is back")
         self.assertIn(net.address(0), net.members(net.height(1) + 1, 1))

@@ -5,7 +5,7 @@ First, one has not voted YES: its agent says so with the remedy and does not pau
 Another is asked for its reboot when its turn would not be finished, and goes after the upgrade. Nobody is out at upgrade_time.
 
 Then one is paused by hand and never votes. Still paused at upgrade_time it would stop the chain for good: its agent brings it
-back before. So the chain pauses it, the agent says why, and the operator ends it.
+back before. So the chain pauses it, and the agent brings it back with the version that it has.
 
 Meanwhile agents die at random moments, and are started again.
 
