@@ -486,6 +486,15 @@ bool plan_replace_folder(struct restore_plan *plan, const struct plan_folder *fo
     return replace_with_site(plan, folder, &site, fault);
 }
 
+/* A kill can have interrupted the writing of the folder's mark. */
+static void remove_drafts(int folder)
+{
+    DIR *LISTED list = disk_list(folder);
+    for (const char *name; list && (name = disk_next(list)) != NULL;)
+        if (strncmp(name, FILE_DRAFT, strlen(FILE_DRAFT)) == 0)
+            (void)unlinkat(folder, name, 0);
+}
+
 bool plan_rename_folder(struct restore_plan *plan, const struct plan_folder *folder,
                         const char *aside, struct fault *fault)
 {
@@ -495,6 +504,7 @@ bool plan_rename_folder(struct restore_plan *plan, const struct plan_folder *fol
         int OPENED live = disk_folder(folder->live, fault);
         int OPENED source = live < 0 ? -1 : disk_folder(folder->source, fault);
         (void)unlinkat(live, MARK_NAME, 0); /* as in exchange_folder() */
+        remove_drafts(source);
         swap_add(&plan->swap, SWAP_EXCHANGE, folder->source, folder->live);
         return source >= 0 && marked_write(source, "snapshot", plan->backup->data, fault);
     }

@@ -174,7 +174,7 @@ static bool remove_site(const struct snapshot_site *site, struct fault *fault)
     return true;
 }
 
-/* Removes all but the folder in the home, whose stage goes first: half of a snapshot is none. */
+/* Removes all but the folder in the home, whose stage goes first: half of a snapshot is useless. */
 static bool empty_folders(const struct backup *backup, uint64_t *freed_bytes, struct fault *fault)
 {
     const char *home = backup->tree.home;

@@ -11,7 +11,7 @@
  *     HOME/wasm/.stagger-backups/.stagger-snapshot-ID/wasm.old.new, ...
  *
  * Each swap drops the last ending, as SWAP_EXCHANGE does. The stage changes as a step of the swap,
- * so it is right after a kill at any moment. Whoever fills or removes the folders holds the lock of
+ * so it is right after a kill at any moment. A process that fills or removes them holds the lock of
  * the one in the home. */
 #ifndef STAGGER_NODE_BACKUP_SNAPSHOT_STORE_H
 #define STAGGER_NODE_BACKUP_SNAPSHOT_STORE_H

@@ -520,8 +520,9 @@ static void print_trial(FILE *out, const json_t *trial)
         snprintf(budget, sizeof budget,
                  "; it has missed %" PRId64 " of its budget of %" PRId64 " blocks",
                  in_number(trial, "missed"), in_number(trial, "budget"));
-    status_print_line(out, "trial", "%s is on trial: %s%s%s",
-                      *in_text(trial, "version") ? in_text(trial, "version") : "the new version",
+    const bool is_snapshot = strcmp(in_text(trial, "subject"), "snapshot") == 0;
+    const char *name = is_snapshot ? "the snapshot" : in_text(trial, "version");
+    status_print_line(out, "trial", "%s is on trial: %s%s%s", *name ? name : "the new version",
                       in_text(trial, "needs"), budget,
                       in_bool(trial, "can_return")
                           ? ""

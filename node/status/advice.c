@@ -70,6 +70,8 @@ struct advice advise_on_absence(const struct agent *agent)
 
 static struct advice advise_wait_for_restore(const struct agent *agent)
 {
+    if (agent->owner.life.subject == LIFE_OF_DATA)
+        return advice_say("wait, since the previous data are being restored");
     return guard_is_plain_restart(agent)
                ? advice_say("wait, since it is being started again")
                : advice_say("wait, since the previous version is being restored");
@@ -193,6 +195,8 @@ bool status_is_version_young(const struct agent *agent)
 
 static const char *describe_undo(const struct agent *agent)
 {
+    if (agent->owner.life.subject == LIFE_OF_DATA)
+        return "restore the previous data";
     return guard_is_on_trial(agent) && agent->runtime && !runtime_has_backup(agent->runtime)
                ? "restore the previous version, which would start on the present data, as there "
                  "is no backup"

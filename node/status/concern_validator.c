@@ -529,6 +529,8 @@ static void report_retried_step(const struct agent *agent, struct concerns *all)
  * works after that is left to its own concerns, since a later failure is not the turn's. */
 static const char *describe_return(const struct agent *agent, const char *failed)
 {
+    if (agent->owner.life.subject == LIFE_OF_DATA)
+        return "the previous data are being restored";
     if (agent->core.memory.step == STEP_RESTORE || life_keeps_previous(&agent->owner.life))
         return guard_is_plain_restart(agent) ? "the node is being started again"
                                              : "the previous version is being restored";

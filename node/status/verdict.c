@@ -60,7 +60,8 @@ static const char *name_work(const struct agent *agent, const struct validator_s
         return "rollback";
     if (m->errand == ERRAND_MAINTENANCE)
         return "maintenance";
-    if (requests_has_waiting_load(&agent->owner.requests))
+    if (requests_has_waiting_load(&agent->owner.requests) ||
+        (m->state == COORD_OFFLINE && agent->owner.life.subject == LIFE_OF_DATA))
         return "snapshot";
     /* A request ends with its installation. */
     return m->errand == ERRAND_REBOOT || m->state == COORD_OFFLINE ? "restart" : NULL;
