@@ -18,7 +18,7 @@ set -eu
 building="gcc libc6-dev ninja-build pkg-config python3 libssl-dev libyajl-dev libyaml-dev protobuf-c-compiler libprotobuf-c-dev
 libsecp256k1-dev libcurl4-openssl-dev libjansson-dev libjq-dev libczmq-dev zlib1g-dev libsodium-dev libarchive-dev libmicrohttpd-dev
 libsystemd-dev libunistring-dev"
-packages="$building libcmocka-dev git spin dbus-daemon dpkg-dev file bubblewrap"
+packages="$building libcmocka-dev git spin dbus-daemon dpkg-dev file bubblewrap lz4"
 making="autoconf automake ca-certificates g++ gperf libtool make meson python3-jinja2"
 foreign="g++-aarch64-linux-gnu qemu-user-static"
 lints="$making ccache clang-format-22 clang-tidy-22 iproute2 iptables lintian"

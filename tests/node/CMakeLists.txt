@@ -90,6 +90,7 @@ if(NOT CMAKE_INTERPROCEDURAL_OPTIMIZATION) # the tool is made to die at every ca
     endforeach()
     stagger_executable(systemd_standin systemd_standin.c PkgConfig::LIBSYSTEMD)
     stagger_executable(fault_injector fault_injector.c Threads::Threads)
+    stagger_executable(snapshot_tool snapshot_tool.c stagger_node)
     include(lean_tool.cmake)
 endif()
 

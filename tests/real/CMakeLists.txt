@@ -83,6 +83,7 @@ stagger_script(real_boots real 1800 ${with_peers}) # needs root, docker.io and m
 stagger_script(real_compose real 1200 ${with_peers}) # needs root, docker.io and Compose 2
 stagger_script(real_compose_hook real 1200 ${with_peers}) # needs root, docker.io and Compose 2
 stagger_script(real_rollback real 2400 ${with_peers}) # needs root and docker.io
+stagger_script(real_snapshot real 2400 ${with_peers}) # needs root, docker.io and mmdebstrap
 stagger_pytest(real_agreed real 2400 test_agreed.py ${with_peers})
 stagger_pytest(real_agreed_evidence real 1200 test_agreed_evidence.py ${with_peers})
 stagger_pytest(real_trial real 1800 test_trial.py ${with_peers})

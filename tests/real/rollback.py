@@ -24,11 +24,11 @@ from tests.support.net import need_stagger, poll
 TRIAL_S = 300  # the default of limits.trial
 
 
-def show(host: DockerHost, *words: str) -> None:
+def show(host: DriverHost, *words: str) -> None:
     print(f"$ stagger {' '.join(words)}\n{host.run(*host.format_command(*words))}", flush=True)
 
 
-def read_status(host: DockerHost) -> Any:
+def read_status(host: DriverHost) -> Any:
     return json.loads(
         host.run(
             "sh",

@@ -32,6 +32,7 @@ from tests.real.scenario_net import (
 )
 from tests.real.scenario_operator import BEGAN, Operator, say
 from tests.support.net import need_stagger
+from tests.support.snapshots import Provider, find_leftovers, pack_home
 
 SIGNER_AWAY_S, ALARM_S = 100, 90
 NO_SIGNER = "no connection to its remote signer"
@@ -162,6 +163,23 @@ class Scenario:
         self.operator.type("stagger rollback --wait")
         self.expect_working(self.first_version)
 
+    def snapshot(self) -> None:
+        """A peer's data come with its signing state, and with what it has compiled."""
+        net, home, peer_number = self.net, self.net.home_of(OURS), OTHERS[-1]
+        archive, before = net.home / "snapshot.tar.lz4", self.read_version()
+        net.stop_node(peer_number)
+        pack_home(net.home_of(peer_number), archive)
+        net.start_node(peer_number)
+        self.expect_working(before)
+        self.operator.wait_calm()
+        (home / "data/mark").touch()
+        with Provider(archive) as provider:
+            self.operator.type(f"stagger reboot --now --snapshot {provider.url}")
+        wait_until(lambda: not (home / "data/mark").exists(), "the data are replaced")
+        self.expect_working(before)
+        self.operator.wait_status(lambda _: not find_leftovers(home), "the trial ends")
+        assert not (home / "data/mark").exists()
+
     def voted_upgrade(self) -> None:
         self.traits["handler"] = name = "voted"
         binary, height = self.net.make_version(name, **self.traits), self.net.head() + AHEAD
@@ -284,6 +302,7 @@ def list_steps(chain: Chain) -> list[str]:
         "voted_upgrade",
         "agreed_height",
         *["lost_signer"] * chain.has_tmkms,
+        "snapshot",
         "delegate",
         "jail",
     ]

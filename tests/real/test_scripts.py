@@ -69,6 +69,7 @@ SCRIPTS = {
     "real_compose": "tests.real.compose",
     "real_compose_hook": "tests.real.compose --hook",
     "real_rollback": "tests.real.rollback",
+    "real_snapshot": "tests.real.snapshot",
     "real_cases": "tests.real.cases {build}/tests/model_tool",
     "real_histories": "tests.real.histories {build}/tests/app_tool {build}/tests/model_tool",
     "host_lifecycle_KIRA": "tests.real.host_lifecycle KIRA",
