@@ -333,6 +333,7 @@ class History:
     targets: dict[str, str] = field(default_factory=dict)
     # the versions that came only as an image, to a container that starts its binary from a volume
     only_pulled: set[str] = field(default_factory=set)
+    offered_snapshots: list[Mark] = field(default_factory=list)  # to `reboot --snapshot`
     runs: list[Run] = field(default_factory=list)
     blocks: list[Block] = field(default_factory=list)
     commands: list[Command] = field(default_factory=list)

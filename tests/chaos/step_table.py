@@ -20,6 +20,7 @@ from . import (
     pairs,
     recurring,
     slow_steps,
+    snapshot_steps,
     spare,
     steps,
     troubles,
@@ -214,6 +215,13 @@ STEPS = {
         HAS_PATCH,
         leads_to=TURN,
         weight=3,
+    ),
+    "load a snapshot": StepKind(
+        snapshot_steps.load_snapshot,
+        {"kind": snapshot_steps.KINDS, "options": snapshot_steps.OPTIONS},
+        ONE_HOST,
+        leads_to=(*TURN, "a trial"),
+        weight=4,
     ),
     "put a version by hand": StepKind(
         mishaps.put_version_by_hand,

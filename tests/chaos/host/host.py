@@ -662,7 +662,7 @@ class Host:
         good = live is not None and not live.ruined_at
         # The search for copies is slow, and matters only while the live data are in doubt.
         works = any(node.is_serving and node.version.works for node in self.nodes.list_running())
-        is_sound = live and good and (works or not live.format)
+        is_sound = live and good and (works or not (live.format or self.history.offered_snapshots))
         copies = [live] if live and is_sound else self.disks.find_whole_copies()
         self.history.inventories.append(
             Inventory(

@@ -2,7 +2,7 @@
 
 from itertools import pairwise
 
-from ..history import Actor, Event, History, Run, is_whole
+from ..history import FOREVER, Actor, Event, History, Run, is_whole
 from ..host.page_cache import WRITEBACK_S
 from ..network import UPGRADE_NAME
 from .excuses import excuse
@@ -117,9 +117,39 @@ def check_whole(history: History) -> Violations:
             )
 
 
+def find_end_of_doubt(runs: list[Run]) -> float:
+    """Returns when a node has first worked on a snapshot, or has got other data. The first of these
+    runs has found the snapshot."""
+    ends = [FOREVER]
+    for run in runs:
+        mark = run.marks["application.db"]
+        if mark and not mark.ruined_at:
+            ends.append(run.serves_at if run is runs[0] else run.at)
+    return min(ends)
+
+
+def list_early_deletions(history: History) -> Violations:
+    """The data that a snapshot has replaced stay until the node has worked on it. A mark counts
+    the runs, so theirs is from the last look before the snapshot's first run, or later."""
+    for number, run in enumerate(history.runs):
+        if run.marks["application.db"] not in history.offered_snapshots:
+            continue
+        before = [one.live for one in history.inventories if one.at < run.at and one.live]
+        least = next((mark.run for mark in reversed(before) if mark.run <= number), 0)
+        until = find_end_of_doubt(history.runs[number:])
+        for one in (one for one in history.inventories if run.at < one.at < until):
+            if not any(least <= mark.run <= number for mark in one.copies):
+                yield Violation(
+                    one.at,
+                    "removed the replaced data before a snapshot had worked",
+                    excuses=excuse(history, 0, one.at, "data-by-hand"),
+                )
+
+
 def check_nothing_lost(history: History) -> Violations:
     """A copy of the data counts if it is complete and not ruined. Unlike `harm-lost-data`, this
     also holds after a typed rollback, and after force."""
+    yield from list_early_deletions(history)
     for before, after in pairwise(history.inventories):
         if lost := sorted(set(after.lost_files) - set(before.lost_files)):
             yield Violation(after.at, "removed a file that is not its own", ", ".join(lost))
