@@ -235,7 +235,10 @@ void advise_on_used_budget(const struct agent *agent, struct problem *problem)
                        advice_mention(cancel, "to undo it, first end the request that waits"));
     else if (!advice_is_safe(agent, &undo))
         undo = cancel;
-    problem_advise(problem, advice_withhold_if(is_queued || guard_might_migrate(agent),
+    /* A node that has just finished the work on its data is about to sign on them. */
+    const bool might_sign_soon =
+        guard_might_migrate(agent) || is_recent(agent->vitals.run.busy_ms, FIRST_SIGNATURE_MS);
+    problem_advise(problem, advice_withhold_if(is_queued || might_sign_soon,
                                                advice_offer(undo, "%s", describe_undo(agent))));
 }
 
