@@ -127,6 +127,13 @@ static enum spread_ability rate_obstacle(enum coord_reason obstacle, bool is_req
     }
 }
 
+/* Returns whether the operator's own floor or cap leaves no place, although no one is in line. */
+static bool is_barred_by_own_limit(const struct coord *core, const struct view *view)
+{
+    const struct draw *draw = coord_latest_draw(core, view);
+    return draw && draw->candidates == 0 && !rules_has_own_places(core, view);
+}
+
 /* It asks a copy of the member, which has the request and the latest block. A group gives its
  * window only for a request, so that is not asked. */
 struct spread_prospect spread_judge_prospect(const struct coord *core, const struct view *view,
@@ -151,9 +158,12 @@ struct spread_prospect spread_judge_prospect(const struct coord *core, const str
         return (struct spread_prospect){.ability = SPREAD_ABLE, .has_room = true};
     const enum coord_reason obstacle =
         is_free && is_between ? coord_may_join(&wanting, view) : REASON_BUSY;
-    return (struct spread_prospect){.ability = rate_obstacle(obstacle, turn->is_requested),
-                                    .obstacle = obstacle,
-                                    .has_room = !draw || draw->budget > 0};
+    const bool is_barred =
+        obstacle == REASON_WOULD_WITHHOLD && is_barred_by_own_limit(&wanting, view);
+    return (struct spread_prospect){
+        .ability = is_barred ? SPREAD_UNABLE : rate_obstacle(obstacle, turn->is_requested),
+        .obstacle = obstacle,
+        .has_room = !draw || draw->budget > 0};
 }
 
 enum spread_result spread_choose_report(const struct spread_turn *turn)

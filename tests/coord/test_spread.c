@@ -176,6 +176,41 @@ static void test_only_a_validator_that_could_go_offers_itself(void **)
     world_close(w);
 }
 
+/* Otherwise all that share such a limit spend their time without a trial, and then go together. */
+static void test_a_validator_whose_own_limit_leaves_no_place_does_not_offer(void **)
+{
+    static const struct {
+        int64_t own_floor, max_offline;
+        bool is_one_in_line;
+        enum spread_ability ability;
+    } cases[] = {{.own_floor = 9, .ability = SPREAD_UNABLE},
+                 {.max_offline = 1, .ability = SPREAD_UNABLE},
+                 {.own_floor = 8, .ability = SPREAD_ABLE},
+                 {.max_offline = 2, .ability = SPREAD_ABLE},
+                 {.max_offline = 2, .is_one_in_line = true, .ability = SPREAD_ABLE}};
+    static struct member_world world;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct world_setup setup = world_usual();
+        setup.policy.own_floor = cases[i].own_floor;
+        setup.policy.max_offline = cases[i].max_offline;
+        struct member_world *w = world_begin(&world, &setup);
+        w->silent[1] = true;
+        world_blocks(w, 15);
+        if (cases[i].is_one_in_line) {
+            world_join(w, 2, 1);
+            world_block(w);
+            const struct height draw =
+                charter_boundary(&w->charter, height_at(w->height + w->charter.epoch_blocks));
+            world_to(w, draw.n);
+            assert_int_equal(view_draw(w->view, draw)->candidates, 1);
+            assert_int_equal(judge_prospect(w).obstacle, REASON_WOULD_WITHHOLD);
+        }
+        assert_int_equal(judge_prospect(w).ability, cases[i].ability);
+        assert_true(judge_prospect(w).has_room);
+        world_close(w);
+    }
+}
+
 static void test_a_node_that_is_down_can_go_without_a_budget(void **)
 {
     static struct member_world world;
@@ -300,6 +335,7 @@ int main(void)
         cmocka_unit_test(test_time_counts_only_while_someone_is_delayed),
         cmocka_unit_test(test_an_overdue_trial_is_estimated_by_the_limit),
         cmocka_unit_test(test_only_a_validator_that_could_go_offers_itself),
+        cmocka_unit_test(test_a_validator_whose_own_limit_leaves_no_place_does_not_offer),
         cmocka_unit_test(test_a_node_that_is_down_can_go_without_a_budget),
         cmocka_unit_test(test_a_node_that_has_missed_a_halt_is_not_held),
         cmocka_unit_test(test_a_turn_finishes_once_its_pause_is_sent),
