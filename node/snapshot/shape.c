@@ -119,7 +119,8 @@ struct shape shape_begin(const struct backup *backup, struct snapshot_sites *sit
 {
     struct shape shape = {.backup = backup, .sites = sites, .has_other_databases = true};
     char path[PATH_MAX];
-    if (!place_find_db_dir(backup->tree.home, shape.db_dir))
+    if (!place_find_db_dir(backup->tree.home, shape.db_dir) ||
+        disk_same(shape.db_dir, backup->data))
         *shape.db_dir = '\0';
     for (const char *const *name = needed; *name; name++)
         shape.has_other_databases &= !disk_allows(locate_entry(&shape, *name, path), F_OK);

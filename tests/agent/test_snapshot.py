@@ -18,6 +18,7 @@ from tests.support.snapshots import FOLDER, STRETCH, Provider, find_leftovers, m
 
 TRIAL_S = 300
 OLD, NEW, WAL = "data/old.db/1.ldb", "data/new.db/1.ldb", "data/cs.wal/wal"
+TOO_EARLY = "panic: BINARY UPDATED BEFORE TRIGGER!"
 SIGNING_STATE = "data/priv_validator_state.json"
 
 
@@ -196,6 +197,7 @@ def test_a_different_chain_fails_the_trial(host):
 
 @pytest.mark.parametrize("world", ["dcl"], indirect=True)
 def test_a_snapshot_from_before_an_upgrade_fails_the_trial(world):
+    """The devnet's data have no height, so a script panics on them as the Cosmos SDK would."""
     height = schedule_upgrade_at_height(world)
     world.bring(0, NEXT)
     host = Host(world, world.agents[0])
@@ -206,8 +208,12 @@ def test_a_snapshot_from_before_an_upgrade_fails_the_trial(world):
     for number in (1, 2, 3):
         world.by_hand(number, NEXT)
     poll(lambda: host.agent.talk("reboot", snapshot="x", dry_run=True)["ok"], "it is final", 400, 2)
+    program = world.program_of(0, NEXT)
+    panic = f'[ "$1" = start ] && [ -e {host.home}/{NEW} ] && echo "{TOO_EARLY}" >&2 && exit 2\n'
+    program.write_text(program.read_text().replace("exec ", f"{panic}exec ", 1))
     host.load(0, "", "--now")
-    host.await_failure("")
+    poll(lambda: host.agent.status()["gave_up"], "the trial fails", TRIAL_S, 1)
+    host.await_failure(TOO_EARLY)
     assert read_version(world) == NEXT
 
 
@@ -248,7 +254,7 @@ def test_ruined_data_are_replaced(world, has_witness):
     host = start_host(world, **settings)
     (host.home / "data/chain.json").write_text("ruined")
     world.signal(0, signal.SIGKILL)
-    host.agent.until(lambda status: status["concerns"] and not status["signing"], "it is down")
+    world.wait_for("node-down")
     world.net.next_blocks(5, 1)
     if not has_witness:
         assert host.ask(host.archive)["code"] == "chain-unseen"
@@ -258,7 +264,7 @@ def test_ruined_data_are_replaced(world, has_witness):
     world.until(lambda: world.signs(head), "it signs")
 
 
-@pytest.mark.parametrize("how", [signal.SIGINT, signal.SIGKILL])
+@pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL])
 def test_an_ended_command_leaves_nothing(host, how):
     host.pack(2 * STRETCH)
     with Provider(host.archive) as provider:
@@ -270,11 +276,17 @@ def test_an_ended_command_leaves_nothing(host, how):
         host.await_end(OLD)
 
 
-def test_the_agent_is_killed_at_each_step(host):
-    host.load(0, "", "--now")
-    for _ in range(6):
+def test_the_agent_is_killed_in_the_queue_and_in_the_trial(host):
+    """The chaos test kills it at the moments in between."""
+    for options in ("", "--now"):
+        host.load(0, "", options)
+        if options:
+            host.await_trial()
         host.agent.kill()
-        host.agent.start()
-        host.agent.asked(lambda: host.agent.lines()[2:], "it continues")
-    host.await_trial()
+        host.agent.start().runs()
+        host.world.net.next_blocks(10, 1)
+        assert host.has(f"{FOLDER}/loaded" if options else f"{FOLDER}/ready")
+        if not options:
+            expect(host.agent, 0, "", "cancel")
+            host.await_end(OLD)
     host.await_end(NEW)

@@ -26,6 +26,7 @@ KILLED, UNSUPPORTED = 137, 77
 DATABASES = ("application.db", "blockstore.db", "state.db")
 CONTRACT = "wasm/wasm/state/wasm/0a1b"
 KEPT = {
+    "config/config.toml": b'db_dir = "data"\n',
     "config/priv_validator_key.json": b"its key",
     "data/priv_validator_state.json": b'{"height": "900", "round": 0, "step": 3}',
     "data/upgrade-info.json": b'{"name": "v2", "height": 500}',

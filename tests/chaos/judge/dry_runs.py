@@ -9,6 +9,7 @@ from .facts import Violation, Violations
 LEFT_OUT = {
     "does not run here": "not checked: whether the binary runs here",
     " pull failed": "not checked: whether the image is on this host",
+    "the snapshot is not loaded": "not checked: the snapshot",
 }
 MOMENT_S = 0.1
 
