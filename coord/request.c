@@ -207,14 +207,28 @@ bool requests_end_withdrawn(struct requests *requests, const struct request_plan
 
 /* --- what happens to the node --- */
 
+/* Ends the request of a snapshot that is on trial. A rollback undoes that, and a later version
+ * starts on it. Its request names no version, so replace_other_versions() cannot tell the two apart. */
+static void end_loaded_snapshot(struct requests *requests, enum request_stage outcome)
+{
+    for (uint32_t i = 0; i < requests->count; i++) {
+        struct request *request = &requests->list[i];
+        if (request->stage == REQUEST_CARRIED_OUT && request->kind == REQUEST_LOAD)
+            set_stage(requests, request, outcome);
+    }
+}
+
 /* Carries out the requests of the turn. If one of them changes the version, it replaces the version
  * on trial. */
 static void carry_out_turn(struct requests *requests)
 {
     for (uint32_t i = 0; i < requests->count; i++) {
         const struct request *request = &requests->list[i];
-        if (waits_for_turn(request) && request->kind != REQUEST_RESTART)
-            replace_other_versions(requests, REQUEST_CARRIED_OUT, request->version);
+        if (!waits_for_turn(request) || request->kind == REQUEST_RESTART)
+            continue;
+        end_loaded_snapshot(requests,
+                            request->kind == REQUEST_RETURN ? REQUEST_CANCELLED : REQUEST_DONE);
+        replace_other_versions(requests, REQUEST_CARRIED_OUT, request->version);
     }
     move_waiting(requests, true, REQUEST_CARRIED_OUT);
 }
@@ -280,10 +294,12 @@ void requests_follow_turn(struct requests *requests, const struct coord_event *e
 void requests_follow_upgrade(struct requests *requests, enum coord_step_kind step,
                              const char *version)
 {
-    if (step == STEP_REINIT)
+    if (step == STEP_REINIT) {
+        end_loaded_snapshot(requests, REQUEST_DONE);
         replace_other_versions(requests, REQUEST_CARRIED_OUT, version);
-    else if (step == STEP_START)
+    } else if (step == STEP_START) {
         move_waiting(requests, false, REQUEST_CARRIED_OUT);
+    }
 }
 
 void requests_settle(struct requests *requests)

@@ -95,11 +95,14 @@ static void warn_of_migration(const struct agent *agent, const struct agent_requ
                                                 "data damaged, and there is no backup"));
 }
 
-/* Says what becomes of a patch that waits for its turn. A restart without a turn leaves it so. */
+/* Says what becomes of a patch or a snapshot that waits for its turn. A restart without a turn
+ * leaves it so. */
 static void warn_of_waiting_patch(const struct agent *agent, const struct agent_request *request,
                                   json_t *list)
 {
-    const char *waiting = requests_get_waiting_patch(&agent->owner.requests);
+    const struct requests *requests = &agent->owner.requests;
+    const char *waiting =
+        requests_has_waiting_load(requests) ? "the snapshot" : requests_get_waiting_patch(requests);
     if (request->question != ASK_REBOOT || !*waiting || strcmp(waiting, request->target) == 0 ||
         restart_takes_request(agent, request))
         return;

@@ -169,6 +169,23 @@ def test_cancel_and_rollback_keep_the_previous_data(host):
     host.await_end(OLD)
 
 
+def test_the_waiting_command_fails_after_a_rollback(host):
+    command = host.begin(host.archive, "--now", "--wait", "--json")
+    host.await_trial()
+    host.agent.until(lambda status: status["state"] in ("IDLE", "DONE"), "the turn is over")
+    expect(host.agent, 0, "", "rollback --now")
+    result = json.loads(command.communicate()[0].splitlines()[-1])
+    assert (command.returncode, result["code"]) == (4, "called-off"), result
+    host.await_end(OLD)
+
+
+def test_a_later_request_says_what_becomes_of_a_waiting_snapshot(host):
+    host.load(0, "")
+    expect(host.agent, 0, "joins the request for the snapshot", "reboot")
+    expect(host.agent, 0, "the snapshot.* is dropped", "reboot --to v2")
+    host.await_end(OLD)
+
+
 def test_a_wrong_state_fails_the_trial(host):
     host.pack(spoilt=5)
     host.load(4, "", "--now --wait")

@@ -132,6 +132,40 @@ static void cancel_undoes_a_version_but_no_restart(void **state)
     assert_stage(restart, REQUEST_CARRIED_OUT);
 }
 
+static uint64_t load_snapshot(void)
+{
+    const uint64_t load = ask_for_turn(REQUEST_OF_OPERATOR, REQUEST_LOAD, "");
+    play_turn();
+    return load;
+}
+
+static void a_rollback_in_its_own_turn_undoes_a_snapshot(void **)
+{
+    const uint64_t load = load_snapshot();
+    const uint64_t back = ask_for_turn(REQUEST_OF_OPERATOR, REQUEST_RETURN, "");
+    assert_stage(load, REQUEST_CARRIED_OUT);
+    play_turn();
+    requests_settle(&requests);
+    assert_stage(load, REQUEST_CANCELLED);
+    assert_stage(back, REQUEST_DONE);
+}
+
+static void a_snapshot_stays_under_a_later_version(void **)
+{
+    const uint64_t first = load_snapshot();
+    type_reboot("");
+    play_turn();
+    assert_stage(first, REQUEST_CARRIED_OUT);
+    type_reboot("v2");
+    play_turn();
+    fail_trial();
+    end_step(true, ERRAND_NONE, STEP_NONE);
+    assert_stage(first, REQUEST_DONE);
+    const uint64_t second = load_snapshot();
+    requests_follow_upgrade(&requests, STEP_REINIT, "v3");
+    assert_stage(second, REQUEST_DONE);
+}
+
 static void a_waiting_version_is_replaced_by_any_other_target(void **state)
 {
     (void)state;
@@ -308,6 +342,8 @@ int main(void)
         STORY(a_later_restart_does_not_hide_a_failure),
         STORY(a_turn_that_is_given_up_has_failed_and_one_that_is_cancelled_has_not),
         STORY(cancel_undoes_a_version_but_no_restart),
+        STORY(a_rollback_in_its_own_turn_undoes_a_snapshot),
+        STORY(a_snapshot_stays_under_a_later_version),
         STORY(a_waiting_version_is_replaced_by_any_other_target),
         STORY(a_restart_joins_a_waiting_version),
         STORY(a_version_on_trial_outlasts_a_restart_but_no_other_version),
