@@ -444,6 +444,16 @@ static bool is_on_this_host(const char *address)
     return is_local;
 }
 
+/* Gives the URL its whole path back. Only in a plan does "//" name a folder of the archive. */
+static void restore_path(const char *address, struct plan_info_source *source)
+{
+    char query[sizeof source->url];
+    snprintf(query, sizeof query, "%s", strchrnul(source->url, '?'));
+    const size_t length = strcspn(address, "?#");
+    memcpy(source->url, address, length);
+    snprintf(source->url + length, sizeof source->url - length, "%s", query);
+}
+
 /* Reads a stream's address and checksum. A file has no URL in `source`. */
 static bool read_stream_source(const char *address, const char *checksum,
                                struct plan_info_source *source, bool *allows_http,
@@ -454,6 +464,8 @@ static bool read_stream_source(const char *address, const char *checksum,
     if ((strstr(address, "://") && !plan_info_parse_address(address, source, fault)) ||
         (checksum && !is_waived && !plan_info_set_checksum(checksum, source, fault)))
         return false;
+    if (*source->url)
+        restore_path(address, source);
     *allows_http = is_waived || *source->kind || *source->list || is_on_this_host(source->url);
     return *allows_http || strncasecmp(source->url, "http://", 7) != 0 ||
            fault_set(fault, "without a checksum only https:// is trusted: pass --checksum with the "

@@ -224,8 +224,10 @@ static bool extract_entry(struct extraction *extraction, struct archive *archive
         return true;
     if (answer == SHAPE_HOLD)
         name_held(extraction, path, staged);
-    return is_folder ? make_folders(staged, true, fault)
-                     : write_file(extraction, archive, archive_entry_size(entry), staged, fault);
+    if (!is_folder)
+        return write_file(extraction, archive, archive_entry_size(entry), staged, fault);
+    int OPENED folder = make_folders(staged, true, fault) ? disk_folder(staged, fault) : -1;
+    return folder >= 0 && check_room(extraction, folder, 0, fault);
 }
 
 bool extract_snapshot(struct extraction *extraction, struct archive *archive, struct fault *fault)

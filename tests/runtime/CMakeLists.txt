@@ -21,9 +21,8 @@ set(tools TOOLS runtime_tool fault_injector)
 stagger_pytest(test_runtime_output run 120 test_runtime_output.py EXCEPT Flood ${tools})
 stagger_pytest(test_runtime_output_flood long 120 test_runtime_output.py ONLY Flood ${tools} PROPERTIES RUN_SERIAL ON)
 
-set(kills test_a_kill_at_any_call_leaves_one_whole_set_of_data)
-stagger_pytest(test_snapshot_files run 600 test_snapshot.py EXCEPT ${kills} TOOLS snapshot_tool)
-stagger_pytest(test_snapshot_kills long 1800 test_snapshot.py ONLY ${kills} TOOLS snapshot_tool fault_injector)
+stagger_pytest(test_snapshot_files run 600 test_snapshot.py EXCEPT TestKills TOOLS snapshot_tool)
+stagger_pytest(test_snapshot_kills long 1800 test_snapshot.py ONLY TestKills TOOLS snapshot_tool fault_injector)
 
 stagger_script(test_runtime_sweep run 600 ${lean_tools})
 stagger_script(test_runtime_sweep_all sweep 5400 ${lean_tools})

@@ -235,15 +235,32 @@ def test_the_checksum_counts(home, provider):
     )
 
 
+def test_the_address_is_asked_for_as_it_is(home, provider):
+    path = "/chain//latest.tar.zst?key=1"
+    home.do("fetch", f"http://127.0.0.1:{provider.server_port}{path}")
+    assert provider.paths == [path]
+
+
+def fetch_to_small_disk(home, limit):
+    """Returns the refusal of the archive on a disk with this limit."""
+    script = f"""cp -a "$2" "$2.copy" && mount -t tmpfs -o {limit} tmpfs "$2" &&
+        cp -a "$2.copy/." "$2" && ! "$@" && diff -r "$2" "$2.copy" """
+    return home.do("fetch", home.archive, before=("unshare", "--mount", "sh", "-c", script, "sh"))
+
+
+@pytest.mark.skipif(not can_unshare("--mount"), reason="it takes root")
+def test_empty_folders_do_not_fill_the_disk(home):
+    folders = {f"data/state.db/{number}": Special(tarfile.DIRTYPE) for number in range(1200)}
+    home.archive.write_bytes(make_archive(NEW | folders, "zst"))
+    assert "too few inodes" in fetch_to_small_disk(home, "size=48m,nr_inodes=1000")
+
+
 @pytest.mark.skipif(not can_unshare("--mount"), reason="it takes root")
 @pytest.mark.parametrize("compression", ["tar", "zst"], ids=["known at once", "found later"])
 def test_it_stops_before_the_disk_is_full(home, compression):
     large = {f"data/state.db/{number}.sst": bytes(4 << 20) for number in range(16)}
     home.archive.write_bytes(make_archive(NEW | large, compression))
-    script = """cp -a "$2" "$2.copy" && mount -t tmpfs -o size=48m tmpfs "$2" &&
-        cp -a "$2.copy/." "$2" && ! "$@" && diff -r "$2" "$2.copy" """
-    before = ("unshare", "--mount", "sh", "-c", script, "sh")
-    assert "MB are lacking" in home.do("fetch", home.archive, before=before)
+    assert "MB are lacking" in fetch_to_small_disk(home, "size=48m")
 
 
 # --- a broken connection ---
@@ -284,28 +301,29 @@ def test_the_replaced_data_return_with_the_later_signing_state(home):
     assert read_files(home.path) == KEPT | OLD | later and not (home.path / "wasm").exists()
 
 
-@pytest.mark.parametrize("action", ["fetch", "load", "return", "remove"])
-def test_a_kill_at_any_call_leaves_one_whole_set_of_data(home, action):
-    old, new = OLD | {f"{CONTRACT}.old": b"old"}, NEW | {CONTRACT: b"code"}
-    home.put(old)
-    home.archive.write_bytes(make_archive(new))
-    words = [action, home.archive][: 1 + (action == "fetch")]
-    for moment in itertools.count(1):
-        if action != "fetch":
-            home.do("fetch", home.archive)
-        if action in ("return", "remove"):
-            home.do("load")
-        done = home.run(*words, before=(INJECTOR, "kill", str(moment), home.folder / "calls"))
-        if done.returncode == UNSUPPORTED:
-            pytest.skip("the kernel cannot report system calls")
-        stage = home.do("settle")
-        is_new = stage == "loaded" or action == "remove"
-        assert read_files(home.path) == KEPT | (new if is_new else old), (moment, stage)
-        if stage == "ready":
-            assert home.finish() == KEPT | new, moment
-        assert home.do("remove") == "none" and not find_leftovers(home.folder), moment
-        if done.returncode != KILLED:
-            assert done.returncode == 0 and moment > 5
-            return
-        shutil.rmtree(home.path)
-        home.put(KEPT | old)
+class TestKills:
+    @pytest.mark.parametrize("action", ["fetch", "load", "return", "remove"])
+    def test_a_kill_at_any_call_leaves_one_whole_set_of_data(self, home, action):
+        old, new = OLD | {f"{CONTRACT}.old": b"old"}, NEW | {CONTRACT: b"code"}
+        home.put(old)
+        home.archive.write_bytes(make_archive(new))
+        words = [action, home.archive][: 1 + (action == "fetch")]
+        for moment in itertools.count(1):
+            if action != "fetch":
+                home.do("fetch", home.archive)
+            if action in ("return", "remove"):
+                home.do("load")
+            done = home.run(*words, before=(INJECTOR, "kill", str(moment), home.folder / "calls"))
+            if done.returncode == UNSUPPORTED:
+                pytest.skip("the kernel cannot report system calls")
+            stage = home.do("settle")
+            is_new = stage == "loaded" or action == "remove"
+            assert read_files(home.path) == KEPT | (new if is_new else old), (moment, stage)
+            if stage == "ready":
+                assert home.finish() == KEPT | new, moment
+            assert home.do("remove") == "none" and not find_leftovers(home.folder), moment
+            if done.returncode != KILLED:
+                assert done.returncode == 0 and moment > 5
+                return
+            shutil.rmtree(home.path)
+            home.put(KEPT | old)

@@ -76,6 +76,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         provider = self.server
         wanted = re.fullmatch(r"bytes=(\d+)-", self.headers.get("Range", ""))
         provider.ranges.append(int(wanted[1]) if wanted else 0)
+        provider.paths.append(self.path)
         provider.on_request()
         first = provider.ranges[-1] if provider.takes_ranges else 0
         size = provider.file.stat().st_size
@@ -114,6 +115,7 @@ class Provider(http.server.ThreadingHTTPServer):
         self.status, self.headers, self.takes_ranges = 200, {"ETag": '"first"'}, True
         self.cuts: list[int] = []  # where the next responses break off
         self.ranges: list[int] = []  # where the requests have asked to begin
+        self.paths: list[str] = []  # of the requests
         self.on_request: Callable[[], object] = lambda: None
         self.bytes_per_s = 0  # 0: no limit
         self.held_from, self.is_released = 1 << 62, threading.Event()
