@@ -211,8 +211,10 @@ int64_t spread_pass_time(const struct spread_tally *tally, struct spread_turn *t
     const bool is_open = tally->passed == 0 && tally->undone < SPREAD_UNDONE_MIN;
     const bool is_behind = is_other_first(tally, turn);
     const int64_t lost_ms = is_behind ? turn->first_ms : 0;
-    if (!is_open || is_behind || turn->ability == SPREAD_UNABLE)
+    if (!is_open || is_behind)
         turn->first_ms = 0;
+    else if (turn->ability == SPREAD_UNABLE) /* a slow host is so for a moment, again and again */
+        turn->first_ms = turn->first_ms > elapsed_ms ? turn->first_ms - elapsed_ms : 0;
     else if (turn->first_ms < SPREAD_LISTEN_MS)
         turn->first_ms += elapsed_ms;
     const bool delays = is_open && has_room && tally->first.result != SPREAD_UNTRIED;

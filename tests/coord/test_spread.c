@@ -125,7 +125,10 @@ static void test_an_agent_listens_again_after_each_wait(void **)
     assert_int_equal(spread_decide(&alone, &turn), SPREAD_IS_FIRST);
     turn.ability = SPREAD_UNABLE;
     assert_int_equal(spread_decide(&alone, &turn), SPREAD_CANNOT_GO);
+    const int64_t listened_ms = turn.first_ms;
     (void)spread_pass_time(&alone, &turn, true, 1);
+    assert_int_equal(turn.first_ms, listened_ms - 1);
+    (void)spread_pass_time(&alone, &turn, true, 2 * SPREAD_LISTEN_MS);
     assert_int_equal(turn.first_ms, 0);
 }
 
