@@ -122,10 +122,12 @@ static void self_beat(struct agent *agent, int64_t now_ms)
 {
     struct coord_self own = agent->core.own;
     /* who cannot pay is asked more often whether coins have come, and who has left the set by no pause why that is */
-    bool lost =
-        settings_watches_only(agent->settings)
-            ? !agent_in_set(agent) || own.status == COORD_JAILED
-            : is_outdated_by_block(agent, agent->queries.self_asked_ms) && !agent_in_set(agent);
+    const bool is_outdated =
+        is_outdated_by_block(agent, agent->queries.self_asked_ms) ||
+        (own.status == COORD_ACTIVE && coord_between_turns(agent->core.memory.state));
+    bool lost = settings_watches_only(agent->settings)
+                    ? !agent_in_set(agent) || own.status == COORD_JAILED
+                    : is_outdated && !agent_in_set(agent);
     /* The budget of a turn is taken from the chain's count of missed blocks, so that count has to
      * be recent, unless a minute hardly changes the time until jail. */
     bool awaits_turn = settings_watches_only(agent->settings) &&
