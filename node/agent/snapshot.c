@@ -105,16 +105,15 @@ static struct snapshot_sites *find_sites(const struct agent *agent, struct fault
     return nullptr;
 }
 
+/* A patch would end the snapshot's trial, and no command could then bring the previous data back. */
 static json_t *refuse_patch_on_snapshot(const struct agent *agent,
                                         const struct agent_request *request)
 {
-    if (!*request->target || agent->owner.life.subject != LIFE_OF_DATA ||
-        !guard_is_on_trial(agent) || guard_gather_life_sight(agent).works)
+    if (!*request->target || agent->owner.life.subject != LIFE_OF_DATA || !guard_is_on_trial(agent))
         return nullptr;
-    return json_refusal(
-        COMMAND_REFUSED, "on-trial",
-        "a snapshot is on trial, and has not worked yet: wait, or bring the previous "
-        "data back with `stagger rollback`");
+    return json_refusal(COMMAND_REFUSED, "on-trial",
+                        "a snapshot is on trial: wait, or bring the previous data back with "
+                        "`stagger rollback`");
 }
 
 json_t *snapshot_refuse_request(const struct agent *agent, const struct agent_request *request)
