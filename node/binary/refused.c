@@ -43,7 +43,7 @@ bool refused_check_file(const struct fetch_draft *draft, int fd,
                         const struct plan_info_source *source, struct fault *fault)
 {
     char text[NOTE_MAX] = "", digits[HEX_TEXT(HASH_SIZE)];
-    if (*source->checksum || draft->fetch->takes_broken || !draft->fetch->replace_existing)
+    if (!*source->checksum && (draft->fetch->takes_broken || !draft->fetch->replace_existing))
         return true;
     const int OPENED note =
         openat(draft->tree, NOTE, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -54,6 +54,11 @@ bool refused_check_file(const struct fetch_draft *draft, int fd,
     if (!name || strcmp(name, draft->fetch->name) != 0 || !hash_file(fd, digits) ||
         strcmp(digits, refused) != 0)
         return true;
+    if (*source->checksum) { /* it has matched, so the earlier checksum was the wrong one */
+        if (!draft->fetch->scratch)
+            (void)unlinkat(draft->tree, NOTE, 0);
+        return true;
+    }
     return fault_set(fault,
                      "this is the download that was refused, since the plan's checksum is %.140s: "
                      "ask the release's makers which file is right; --force takes this one",
