@@ -30,6 +30,8 @@ bool is_detour_possible(const struct host *host, enum event event)
         [FIX_REPLACES_ROLLBACK] = retries_rollback,
         [TURN_DROPS_ROLLBACK] = retries_rollback && host->runs,
         [TURN_IS_REQUESTED] = can_take_request(host) || is_switched,
+        [SNAPSHOT_IS_REQUESTED] = (is_idle && life->stage == LIFE_PROVEN) ||
+                                  (retries_rollback && host->installed == host->previous),
         [HALT_COMES] = true,
         [NODE_LOGS_UPGRADE] = is_due && life->stage != LIFE_FINAL,
         [NEXT_UPGRADE_IS_NEEDED] = is_switched,
@@ -97,6 +99,9 @@ void apply_detour(struct host *host, enum event event)
         require(host->record.life.stage == LIFE_PROVEN, "version-is-content");
     } else if (event == FIX_REPLACES_ROLLBACK || event == TURN_IS_REQUESTED) {
         request_turn(host, event == TURN_IS_REQUESTED ? NO_VERSION : FIX, false, false);
+    } else if (event == SNAPSHOT_IS_REQUESTED) {
+        request_turn(host, NO_VERSION, false, false);
+        host->snapshot = SNAPSHOT_READY;
     } else if (event == TURN_DROPS_ROLLBACK) {
         redirect_turn(host, STEP_NONE);
         host->given_up = NO_VERSION;

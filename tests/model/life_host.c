@@ -37,6 +37,7 @@ struct life_sight look(const struct host *host)
         .is_previous_installed = !*previous || host->previous == host->installed,
         .is_version_installed = strcmp(host->record.life.version, installed) == 0,
         .is_reboot = host->is_reboot,
+        .loads_snapshot = host->is_reboot && host->snapshot == SNAPSHOT_READY,
         .has_turn_failed = host->has_turn_failed,
         .is_turn_offline = host->turn_step != STEP_NONE,
         .works = host->runs,
@@ -233,6 +234,12 @@ void run_step(struct host *host)
     if (doing->step == OWNER_STOP && doing->cause != CAUSE_RESTART && !life_keeps_copies(life) &&
         !life->wants_return)
         host->previous = host->backup = NO_VERSION;
+    if (life->subject == LIFE_OF_DATA && doing->step == OWNER_INSTALL)
+        host->snapshot = SNAPSHOT_LOADED;
+    if (life->subject == LIFE_OF_DATA && doing->step == OWNER_RESTORE)
+        host->snapshot = SNAPSHOT_RETURNED;
+    /* A snapshot that has failed its trial does not stay. */
+    require(doing->step != OWNER_RESTORE || host->snapshot != SNAPSHOT_LOADED, "nothing-lost");
     if (doing->step == OWNER_INSTALL)
         install_version(host, host->target, owner_is_upgrade(doing));
     if (doing->step == OWNER_RESTORE && host->previous)

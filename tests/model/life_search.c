@@ -43,6 +43,7 @@ static const char *const event_names[EVENT_COUNT] = {
     [FIX_REPLACES_ROLLBACK] = "a further version is requested during the rollback",
     [TURN_DROPS_ROLLBACK] = "the turn drops its rollback, since the node runs",
     [TURN_IS_REQUESTED] = "a restart in a turn is requested",
+    [SNAPSHOT_IS_REQUESTED] = "a snapshot is requested",
     [HALT_COMES] = "the ladder takes the node for a halt",
     [NODE_LOGS_UPGRADE] = "only the node's log shows that it needs the upgrade",
     [NEXT_UPGRADE_IS_NEEDED] = "the upgrade's version halts for the next one",
@@ -90,6 +91,8 @@ static const uint64_t worlds[] = {
     /* A restart or the next upgrade comes before an upgrade's version has signed. */
     ALWAYS | BIT(HEIGHT_COMES) | BIT(NODE_LOGS_UPGRADE) | BIT(TURN_IS_REQUESTED) |
         BIT(NEXT_UPGRADE_IS_NEEDED),
+    /* A snapshot follows a patch, or its rollback. */
+    ALWAYS | BIT(PATCH_IS_REQUESTED) | BIT(SNAPSHOT_IS_REQUESTED),
 };
 
 static const struct driver drivers[] = {{"process", true, false, true},
@@ -344,6 +347,7 @@ static uint64_t hash_record(const struct owner_record *record)
     const struct way_back *way = &life->way_back;
     const struct owner_change *doing = &record->doing;
     const uint64_t fields[] = {life->stage,
+                               life->subject,
                                life->has_started,
                                life->wants_return,
                                life->has_switched,
@@ -385,6 +389,7 @@ static bool remember(const struct host *host, uint32_t *count)
                                host->given_up,
                                host->before_own,
                                host->expected,
+                               host->snapshot,
                                host->turn_step,
                                host->runs,
                                host->is_kept_up,

@@ -10,6 +10,7 @@
 
 #include "coord/owner.h"
 #include "coord/placing.h"
+#include "coord/snapshot.h"
 
 #define PLAN 7 /* its fingerprint */
 #define HEIGHT 100
@@ -48,6 +49,7 @@ enum event {
     FIX_REPLACES_ROLLBACK,
     TURN_DROPS_ROLLBACK,
     TURN_IS_REQUESTED,
+    SNAPSHOT_IS_REQUESTED,
     HALT_COMES,
     NODE_LOGS_UPGRADE,
     NEXT_UPGRADE_IS_NEEDED,
@@ -94,6 +96,7 @@ struct host {
     enum version given_up;     /* its rollback has begun */
     enum version before_own;   /* what a person has replaced */
     enum version expected;     /* the operator has decided that it starts next */
+    enum snapshot_stage snapshot;
     enum coord_step_kind turn_step;
     bool runs, is_kept_up, is_reboot, has_turn_failed, has_begun_install;
     bool is_upgraded, is_overruled;
