@@ -29,7 +29,7 @@ class Status(unittest.TestCase):
             door.listen()
 
             def serve_answers() -> None:
-                for _ in range(2):  # the command first asks whose agent it is
+                for _ in range(3):  # first for a fresh plan, and whose agent it is
                     line, _ = door.accept()
                     with line, line.makefile("rw") as words:
                         words.readline()

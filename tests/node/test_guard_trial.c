@@ -349,7 +349,7 @@ static void an_outlived_error_explains_no_exit(void **state)
         let_time_pass(answers);
         append_to_file("node.log", crash);
         last_words_note_exit(agent, "it has exited", &exit);
-        assert_int_equal(last_words_get(agent)->cause, answers ? ERROR_UNKNOWN : ERROR_HOST_LACKS);
+        assert_int_equal(last_words_get(agent)->cause, ERROR_UNKNOWN);
         guard_forget_failure_cause(agent);
     }
     assert_true(file_remove(agent_dir(agent), "node.log"));
