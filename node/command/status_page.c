@@ -330,7 +330,7 @@ static void print_checklist(struct status_printer *printer)
     if (*proposed && *in_text(checklist, "time") &&
         strcmp(in_text(checklist, "phase"), "ahead") == 0)
         status_print_line(out, "proposed", "%s is being voted on; `stagger chain plan` shows it",
-                          proposed);
+                          name_shorten(proposed).text);
 }
 
 /* Prints the upgrade in progress, or the pending plan with this validator's vote, and any warning
