@@ -215,9 +215,9 @@ class BadRelease(RollingNetwork):
 
         self.schedule("--name", "fixed", *ROLLING, ahead_s=3000)
         for agent in self.agents[1:3]:
-            self.wait_for(lambda status: status["validators"]["proposal"], agent)
-        self.wait_for(lambda _: len(self.history()) == 2)
-        self.assertIn("undone", self.history()[0]["reason"])
+            self.type(agent, "upgrade status")  # which reads the proposals again
+            self.assertEqual(agent.status()["validators"]["proposal"]["name"], "fixed")
+        self.assertIn("undone", self.wait_for(lambda _: self.history()[0]["reason"]))
 
 
 class SevenValidators(RollingNetwork):
