@@ -333,7 +333,7 @@ static void on_download_ended(void *owner, bool ok, const char *text)
     ready->has_fetch_failed = !ok;
     if (!ok)
         set_state(ready, READY_ABSENT,
-                  "the program of %s could not be fetched, and is tried again: %.250s",
+                  "the program of %s could not be fetched, and is tried again: %.400s",
                   name_shorten(ready->name).text, *ready->line ? ready->line : text);
 }
 

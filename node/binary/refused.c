@@ -61,6 +61,7 @@ bool refused_check_file(const struct fetch_draft *draft, int fd,
     }
     return fault_set(fault,
                      "this is the download that was refused, since the plan's checksum is %.140s: "
-                     "ask the release's makers which file is right; --force takes this one",
+                     "ask the release's makers which file is right, and pass its --checksum; "
+                     "--force takes this one",
                      wanted);
 }

@@ -88,8 +88,7 @@ bool status_explain_vote(const struct agent *agent, struct problem *problem)
                        advice_say("it is paused, and the agent has to return it before, so "
                                   "start its node"));
     else
-        problem_warn(problem,
-                     "it takes no turn before the upgrade, and the chain pauses it then until the "
-                     "upgrade is installed");
+        problem_warn(problem, "it takes no turn before the upgrade; the chain pauses it then, and "
+                              "the agent returns it once its node follows the chain");
     return true;
 }

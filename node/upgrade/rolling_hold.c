@@ -368,12 +368,13 @@ static void describe_first(const struct agent *agent, struct report_first_trial 
     hex_encode_upper(wait->first, ADDRESS_SIZE, described->address);
     text_fit(described->moniker, sizeof described->moniker, "%s", record ? record->moniker : "");
     described->left_ms = spread_estimate_wait_ms(&wait->tally, estimate_turn_of_first_ms(agent));
+    const bool is_limit = described->left_ms == SPREAD_DELAY_MS - wait->tally.first.spent_ms;
     text_fit(
         described->text, sizeof described->text,
-        "this node waits for %s, which %s: about %" PRId64 " min",
+        "this node waits for %s, which %s: %s %" PRId64 " min",
         name_show(*described->moniker ? described->moniker : described->address, QUOTED_NAME_BYTES)
             .text,
-        doing, (described->left_ms + MINUTE_MS - 1) / MINUTE_MS);
+        doing, is_limit ? "at most" : "about", (described->left_ms + MINUTE_MS - 1) / MINUTE_MS);
 }
 
 bool rolling_hold_describe_wait(const struct agent *agent, struct report_first_trial *described)
