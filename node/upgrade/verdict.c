@@ -288,6 +288,22 @@ static void follow_previous_version(struct agent *agent)
     }
 }
 
+/* Takes back the verdict of the current plan once this host has undone its version. The plan's time
+ * can have come while that was on trial. */
+static void reopen_undone_plan(struct agent *agent)
+{
+    struct pending_verdict *open = &agent->upgrade->open;
+    const struct query_plan *plan = &chain_facts(agent->chain)->current;
+    if (!plan->present ||
+        rolling_outcome_find(agent, plan->name, plan->upgrade_time_s) != SPREAD_UNDONE ||
+        !lacks_current_version(agent))
+        return;
+    snprintf(open->name, sizeof open->name, "%s", plan->name);
+    open->time_s = plan->upgrade_time_s;
+    open->height = plan->height;
+    open->late = false;
+}
+
 void verdict_follow_plans(struct agent *agent)
 {
     const struct chain_facts *facts = chain_facts(agent->chain);
@@ -302,6 +318,8 @@ void verdict_follow_plans(struct agent *agent)
     if (!facts->next.present &&
         (facts->plan_at.endpoint > 0 || halt_is_planned(&agent->upgrade->halt)))
         return; /* the others have gone on, and our own node has not said so */
+    if (!*open->name && !facts->next.present)
+        reopen_undone_plan(agent);
     if (open->late && !facts->next.present && lacks_current_version(agent))
         return;
     if (is_switch_in_doubt(agent) && !is_reported_version_recent(agent)) {

@@ -219,6 +219,16 @@ class BadRelease(RollingNetwork):
             self.assertEqual(agent.status()["validators"]["proposal"]["name"], "fixed")
         self.assertIn("undone", self.wait_for(lambda _: self.history()[0]["reason"]))
 
+    def test_a_rollback_after_the_plans_time_takes_the_verdict_back(self) -> None:
+        self.start_agents("ask")
+        self.schedule("--name", GOOD, *ROLLING, ahead_s=120)
+        self.confirm([self.agent])
+        self.wait_for(lambda _: self.history()[0]["verdict"] == "pass")
+        self.wait_until_installed([self.agent])
+        self.type(self.agent, "rollback")
+        self.wait_for(lambda _: self.history()[0]["verdict"] is None)
+        self.assertIn("undone", self.history()[0]["reason"])
+
 
 class SevenValidators(RollingNetwork):
     count = 7
