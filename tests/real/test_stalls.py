@@ -94,7 +94,8 @@ class Stalls(unittest.TestCase):
                 for at, state, _, line in read_messages(agent):
                     print(f"  {name}, after {at - began_at:.0f} s: {state}: {line}", flush=True)
         for agent in agents.values():
-            first, *updates, end = (one for one in read_messages(agent) if one.kind == "signing")
+            messages = (one for one in read_messages(agent) if one.state != "warning begins")
+            first, *updates, end = (one for one in messages if one.kind == "signing")
             self.assertEqual(first.state, "critical begins")
             # The open page is sent again when the missed blocks come nearer to jail.
             self.assertIn([one.state for one in updates], ([], [first.state]))
