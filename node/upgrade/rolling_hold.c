@@ -95,7 +95,7 @@ static struct record_outcome count_report(const struct agent *agent, struct dige
     if (validator == agent->core.self && outcome.result == SPREAD_UNTRIED)
         outcome = (struct record_outcome){
             .plan = tally->plan,
-            .result = spread_choose_report(&agent->upgrade->rolling.wait.turn)};
+            .result = (uint8_t)spread_choose_report(&agent->upgrade->rolling.wait.turn)};
     if (outcome.result == SPREAD_UNTRIED)
         return outcome;
     const struct spread_report report = describe_report(agent, digest, validator, outcome);
@@ -332,7 +332,7 @@ struct record_outcome rolling_hold_describe_own(const struct agent *agent)
                              rolling->wait.tally.undone < SPREAD_UNDONE_MIN;
     if (result == SPREAD_UNTRIED || (known.plan == plan && !tries_again))
         return known;
-    return (struct record_outcome){.plan = plan, .result = result};
+    return (struct record_outcome){.plan = plan, .result = (uint8_t)result};
 }
 
 /* --- the wait for the first trial --- */
