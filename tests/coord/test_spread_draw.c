@@ -2,6 +2,7 @@
  * seeded chance. Agents learn of the plan at different times, and hear each other late.
  *
  * It prints how long a good release takes with the rule, and with agents that all join at once. */
+#include <assert.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -259,6 +260,7 @@ static void test_a_good_release_takes_one_turn_and_one_trial_longer(void **)
     constexpr int64_t EXTRA_MS = SPREAD_LISTEN_MS + TURN_MS + TRIAL_EXITS_MS;
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
         int64_t before_ms = 0, after_ms = 0;
+        assert(sizes[i].seeds > 0);
         for (uint64_t seed = 1; seed <= sizes[i].seeds; seed++) {
             const struct result before =
                 play((struct story){sizes[i].hosts, seed, .ignores_rule = true});
